@@ -40,6 +40,10 @@ static enum caller_kind kind_of_caller(const struct web_request *r,
     // The people behind a proxy with an outdated secret must not get the anonymous senders' role.
     if (web_header(r, S(SECRET_HEADER)).n > 0)
         return CALLER_WRONG_SECRET;
+    // Nor must those behind a proxy that names them but sends no secret, as oauth2-proxy does with
+    // its ordinary flags.
+    if (proxy->secret.n > 0 && web_header(r, r->am->opt.web_user_header).n > 0)
+        return CALLER_WRONG_SECRET;
     return CALLER_ANONYMOUS;
 }
 
@@ -135,41 +139,85 @@ static str describe(const struct web_request *r)
                                 STR(r->am->opt.web_user_header));
         return arena_printf(r->x->mem, "the user \"%.*s\"", STR(caller_name(r)));
     case CALLER_WRONG_SECRET:
-        return S("a caller with a wrong " SECRET_HEADER " header");
+        return S("a proxy without the right " SECRET_HEADER " header");
     case CALLER_ANONYMOUS:
         break;
     }
     return S("a caller without a login");
 }
 
-// ---- roles --------------------------------------------------------------------------------------
+// ---- rejected senders ---------------------------------------------------------------------------
 
-// A person who tries to post is no health problem, but a rejected sender is. Senders should bypass
-// login proxies, so only callers that do not come through a proxy are remembered.
+static str name_of_sender(const struct http_exchange *x)
+{
+    return x->user.n ? arena_printf(x->mem, "login %.*s", STR(x->user))
+                     : S("a caller without a login");
+}
+
+static void log_rejected_post(struct am *am, const struct http_exchange *x, str client,
+                              const char *why)
+{
+    struct buf address = {.mem = x->mem};
+    buf_put_addr(&address, &x->peer);
+    log_warn(&am->api->log, "Rejected alerts", LOG_STR("client", client), LOG_C("err", why),
+             LOG_STR("address", buf_str(&address)));
+    am->web.counts.posts_rejected++;
+}
+
 static void note_post(struct web_request *r, bool is_allowed)
 {
-    bool is_direct = r->caller.kind == CALLER_LOGIN || r->caller.kind == CALLER_ANONYMOUS;
-    if (is_allowed) {
-        if (is_direct)
-            am_access_forget_rejection(r->am->access, r->caller.name);
+    struct am *am = r->am;
+    const char *why = "lacks the role sender";
+    if (!is_allowed)
+        log_rejected_post(am, r->x, describe(r), why);
+    // A person who tries to post is no health problem, and senders should bypass login proxies.
+    if (r->caller.kind == CALLER_PROXIED)
         return;
-    }
-    struct buf address = {.mem = r->x->mem};
-    buf_put_addr(&address, &r->x->peer);
-    log_warn(&r->am->api->log, "Rejected alerts from a caller without the role sender",
-             LOG_STR("client", describe(r)), LOG_STR("address", buf_str(&address)));
-    r->am->web.counts.posts_rejected++;
-    if (is_direct)
-        am_access_note_rejection(r->am->access, r->caller.name);
+    str name = r->caller.kind == CALLER_WRONG_SECRET ? describe(r) : name_of_sender(r->x);
+    if (is_allowed)
+        senders_note_accepted(&am->web.senders, name);
+    else
+        senders_note_rejected(&am->web.senders, am->env, name, why);
 }
+
+static bool has_password(const struct am *am, str login)
+{
+    const struct webconf *web = am->web.active_config; // NULL while the servers are stopping
+    return web && yaml_str_map_find(&web->users, login);
+}
+
+static bool is_known_sender(struct am *am, const struct http_exchange *x)
+{
+    if (x->user.n == 0)
+        return false;
+    if (senders_was_accepted(&am->web.senders, name_of_sender(x)))
+        return true;
+    if (am->access)
+        return access_has_sender(&am->access->rules, x->user);
+    return has_password(am, x->user);
+}
+
+void am_note_failed_login(void *owner, const struct http_exchange *x)
+{
+    struct am *am = owner;
+    if (!str_eq(x->method, S("POST")) || !str_ends(x->path, S("/api/v2/alerts")))
+        return;
+    // A stranger who guesses names must not fill the log or the status page.
+    if (!is_known_sender(am, x))
+        return;
+    const char *why = has_password(am, x->user) ? "has a wrong password"
+                                                : "is not among the users of the web configuration";
+    log_rejected_post(am, x, name_of_sender(x), why);
+    senders_note_rejected(&am->web.senders, am->env, name_of_sender(x), why);
+}
+
+// ---- roles --------------------------------------------------------------------------------------
 
 bool caller_require_role(struct web_request *r, enum access_role role)
 {
-    if (!r->am->access || role == ACCESS_NO_ROLE)
-        return true;
     if (role == ACCESS_UNSTATED)
         role = ACCESS_ADMIN;
-    bool is_allowed = r->caller.roles & role;
+    bool is_allowed = !r->am->access || role == ACCESS_NO_ROLE || (r->caller.roles & role);
     if (role == ACCESS_SENDER)
         note_post(r, is_allowed);
     if (!is_allowed)

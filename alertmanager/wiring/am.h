@@ -19,6 +19,7 @@
 #include "alertmanager/states/silence.h"
 #include "alertmanager/wiring/am_stores.h"
 #include "alertmanager/wiring/options.h"
+#include "alertmanager/wiring/senders.h"
 #include "base/env/http_server.h"
 #include "base/metrics/metrics.h"
 #include "base/model/webconf.h"
@@ -56,6 +57,9 @@ struct am_gossip {
     struct channel *nflog_channel, *silence_channel, *claim_channel, *ack_channel, *wait_channel;
     struct list settle_waiters;    // struct waiter; woken when the cluster has settled
     uint64_t suspected_duplicates; // local notifications that a peer seems to have repeated
+    // Neither alerts nor history are shared: at the start the API was protected, and gossip was
+    // not.
+    bool withholds_alerts;
 };
 
 // The state of dispatching and delivery that all runtimes share, so that it survives reloads.
@@ -73,7 +77,7 @@ struct am_api_counts {
     uint64_t received_firing, received_resolved, invalid; // alerts
     size_t gets_open;
     uint64_t gets_rejected;
-    uint64_t posts_rejected; // of alerts, from callers without the role sender
+    uint64_t posts_rejected; // of alerts, because of the caller's login or role
 };
 
 // The HTTP servers, one for each listen address.
@@ -85,6 +89,7 @@ struct am_web {
     struct web_mistakes mistakes;          // in --web.config.file
     const struct webconf *active_config;   // of that file; NULL without it
     struct am_api_counts counts;
+    struct senders senders;
     str external_url;  // without a trailing slash
     str route_prefix;  // "" or "/am"
     bool is_protected; // TLS or users were configured at the start
@@ -234,13 +239,9 @@ void am_watch_start(struct am *am);
 void am_watch_stop(struct am *am); // also if it has not started
 
 // am_cluster.c: connects the cluster to the pipeline and the states.
-bool am_cluster_start(struct am *am, struct err *err);
+bool am_cluster_start(struct am *am, struct err *err); // after the HTTP servers have started
 void am_cluster_join(struct am *am);
 void am_cluster_free(struct am *am);
-// Returns whether alerts and their history may be gossiped. If any host can join the cluster,
-// gossip would bypass a protected API, so that combination needs an explicit
-// --cluster.replicate-alerts. Call it only if there is a cluster.
-bool am_may_gossip_alerts(const struct am *am);
 struct notify_cluster am_notify_cluster(struct am *am);
 // Returns the names of the live peers that do not take part in `channel`, which may be NULL.
 struct str_list am_peers_without(struct am *am, const struct channel *channel, struct arena *mem);

@@ -5,9 +5,6 @@
 #include "base/env/files.h"
 
 #define READ_INTERVAL DUR_SECONDS(2)
-// Senders repeat their alerts about once a minute. A person's single attempt is forgotten before
-// the shipped rule fires.
-#define REJECTION_KEPT DUR_MINUTES(5)
 
 static const struct webconf *active_web_config(const struct am *am)
 {
@@ -20,12 +17,10 @@ bool am_access_check_senders(const struct am_access *a, struct err *err)
     return access_check_senders(&a->rules, active_web_config(a->am), err);
 }
 
-// ---- loading ------------------------------------------------------------------------------------
-
-static void warn_of_login(void *owner, const struct err *mistake)
+static void warn_of_name(void *owner, const struct err *mistake)
 {
     const struct am *am = owner;
-    log_warn(&am->log, "The access file names a caller who cannot log in",
+    log_warn(&am->log, "The access file has a name that no caller can use",
              LOG_STR("file", am->opt.web_access_file), LOG_ERR(mistake));
 }
 
@@ -54,7 +49,8 @@ static bool activate(struct am_access *a, struct err *err)
     a->rules = rules;
     a->active_text = text;
     log_info(&am->log, "Loaded the access file", LOG_STR("file", am->opt.web_access_file));
-    access_find_unusable_logins(&rules, active_web_config(am), warn_of_login, am);
+    access_find_unmatchable_names(&rules, warn_of_name, am);
+    access_find_unusable_logins(&rules, active_web_config(am), warn_of_name, am);
     return true;
 }
 
@@ -109,8 +105,9 @@ bool am_access_start(struct am *am, struct err *err)
     if (am->cluster && !cluster_authenticates_peers(am->cluster))
         return err_set(err, ERR_INVALID,
                        "--web.access-file needs protected gossip, because any host that joins the "
-                       "cluster can silence alerts: set --cluster.encryption-key-file, or require "
-                       "and verify client certificates in --cluster.tls-config, or turn gossip off "
+                       "cluster can silence alerts: set --cluster.encryption-key-file to a file "
+                       "without the line \"plain\", or require and verify client certificates in "
+                       "--cluster.tls-config, or turn gossip off "
                        "with an empty --cluster.listen-address=");
     struct am_access *a = am->access = mem_new(struct am_access);
     a->am = am;
@@ -133,51 +130,4 @@ void am_access_free(struct am *am)
     buf_wipe(&a->previous_text);
     arena_done(&a->mem);
     mem_free(a);
-}
-
-// ---- rejected senders
-// ----------------------------------------------------------------------------
-
-bool am_access_is_still_rejected(const struct am_access *a, const struct rejected_sender *sender)
-{
-    return sender->forgotten_at != 0 && env_mono(a->am->env) < sender->forgotten_at;
-}
-
-static struct rejected_sender *find_rejected(struct am_access *a, str login)
-{
-    login.n = MIN(login.n, sizeof(a->rejected[0].login) - 1);
-    for (size_t i = 0; i < REJECTED_SENDERS_MAX; i++) {
-        struct rejected_sender *sender = &a->rejected[i];
-        if (am_access_is_still_rejected(a, sender) && str_eq(str_c(sender->login), login))
-            return sender;
-    }
-    return NULL;
-}
-
-// Returns NULL if every entry is in use.
-static struct rejected_sender *add_rejected(struct am_access *a, str login)
-{
-    for (size_t i = 0; i < REJECTED_SENDERS_MAX; i++) {
-        struct rejected_sender *sender = &a->rejected[i];
-        if (am_access_is_still_rejected(a, sender))
-            continue;
-        snprintf(sender->login, sizeof(sender->login), "%.*s", STR(login));
-        sender->since = env_now(a->am->env);
-        return sender;
-    }
-    return NULL;
-}
-
-void am_access_note_rejection(struct am_access *a, str login)
-{
-    struct rejected_sender *sender = find_rejected(a, login) ?: add_rejected(a, login);
-    if (sender)
-        sender->forgotten_at = env_mono(a->am->env) + REJECTION_KEPT;
-}
-
-void am_access_forget_rejection(struct am_access *a, str login)
-{
-    struct rejected_sender *sender = find_rejected(a, login);
-    if (sender)
-        sender->forgotten_at = 0;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// am_access.h: keeps the roles of a running server up to date with --web.access-file, and remembers
-// the callers whose alerts were rejected. api/caller.h applies the roles to requests.
+// am_access.h: keeps the roles of a running server up to date with --web.access-file.
+// api/caller.h applies the roles to requests.
 //
 // An invalid file fails the start. In a running server the previous rules stay active, and the
 // file is tried again at every reading, because the web configuration may get a new login late.
@@ -8,14 +8,6 @@
 #pragma once
 #include "alertmanager/config/access.h"
 #include "alertmanager/wiring/am.h"
-
-#define REJECTED_SENDERS_MAX 32 // further callers are only logged and counted
-
-struct rejected_sender {
-    char login[128]; // may be cut; empty for callers without a login
-    time_ns since;
-    mono_ns forgotten_at; // the entry is free from then on
-};
 
 struct am_access {
     struct am *am;
@@ -25,7 +17,6 @@ struct am_access {
 
     struct err error; // why the file's present text is not active; ERR_NONE if it is
     time_ns error_since;
-    struct rejected_sender rejected[REJECTED_SENDERS_MAX];
 
     struct timer timer;
     struct file_task *task;
@@ -39,7 +30,3 @@ void am_access_free(struct am *am);
 
 // Fails if the web configuration, as it is now, lets none of the active senders log in.
 bool am_access_check_senders(const struct am_access *a, struct err *err);
-
-void am_access_note_rejection(struct am_access *a, str login);
-void am_access_forget_rejection(struct am_access *a, str login);
-bool am_access_is_still_rejected(const struct am_access *a, const struct rejected_sender *sender);

@@ -64,7 +64,7 @@ void am_history_join(struct am *am)
 {
     static const struct channel_ops OPS = {.next = next_record, .merge = receive};
     struct am_history *h = am->history;
-    if (!h || !am_may_gossip_alerts(am))
+    if (!h || am->gossip.withholds_alerts)
         return;
     h->channel = cluster_channel(am->cluster, &(struct channel_options){
                                                   .key = S("his"),

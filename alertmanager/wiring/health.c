@@ -438,15 +438,19 @@ static void add_access_problems(const struct am *am, struct arena *mem, struct h
                            arena_str(mem, err_str(&lockout)),
                            S("No sender can post alerts, so new alerts page nobody. Compare the "
                              "logins in the access file with the web configuration."));
-    for (size_t i = 0; i < REJECTED_SENDERS_MAX; i++) {
-        const struct rejected_sender *sender = &a->rejected[i];
-        if (!am_access_is_still_rejected(a, sender))
+}
+
+static void add_rejected_senders(const struct am *am, struct arena *mem,
+                                 struct health_problems *ret)
+{
+    for (size_t i = 0; i < SENDERS_MAX; i++) {
+        const struct sender *sender = &am->web.senders.items[i];
+        if (!sender_is_rejected(sender, am->env))
             continue;
         struct buf name = {.mem = mem};
-        buf_put(&name, sender->login[0] ? S("login ") : S("a caller without a login"));
-        buf_put_repaired(&name, str_c(sender->login));
+        buf_put_repaired(&name, str_c(sender->name));
         add_access_problem(
-            ret, buf_str(&name), sender->since, S("lacks the role sender"),
+            ret, buf_str(&name), sender->rejected_since, str_c(sender->why_rejected),
             S("This caller's alerts are rejected, and page nobody. This problem ends "
               "when its alerts are accepted, or 5 minutes after its last attempt."));
     }
@@ -455,8 +459,8 @@ static void add_access_problems(const struct am *am, struct arena *mem, struct h
 #define UNSHARED_EFFECT                                                                            \
     "Senders must post to every peer, because a load balancer would cause false resolutions. "
 #define UNSHARED_CURE                                                                              \
-    "Set --cluster.encryption-key-file, or in --cluster.tls-config set client_auth_type: "         \
-    "RequireAndVerifyClientCert and client_ca_file. "
+    "Set --cluster.encryption-key-file to a file without the line \"plain\", or in "               \
+    "--cluster.tls-config set client_auth_type: RequireAndVerifyClientCert and client_ca_file. "
 
 // Returns why this server keeps its alerts from some or all peers, or "" if it does not.
 static str meaning_of_unshared_alerts(const struct am *am)
@@ -467,7 +471,12 @@ static str meaning_of_unshared_alerts(const struct am *am)
     // peers, loses nothing.
     if (!am->gossip.claim_channel || channel_peer_count(am->gossip.claim_channel) == 0)
         return S("");
-    if (!am_may_gossip_alerts(am))
+    bool is_limited = am->gossip.withholds_alerts || cluster_has_lasting_unnamed_peer(am->cluster);
+    if (is_limited && cluster_authenticates_peers(am->cluster))
+        return S("Alerts and history are not shared with every peer, because this server started "
+                 "while its key file had the line \"plain\". " UNSHARED_EFFECT
+                 "A restart ends this problem.");
+    if (am->gossip.withholds_alerts)
         return S("Alerts and history are not shared with any peer, because the API is protected "
                  "and any host can join the cluster. " UNSHARED_EFFECT UNSHARED_CURE
                  "If the senders post to every peer, --no-cluster.replicate-alerts also ends this "
@@ -486,7 +495,7 @@ static void add_unshared_alerts(const struct am *am, struct health_problems *ret
     if (!t)
         return;
     t->name = S("alerts");
-    t->since = am_may_gossip_alerts(am) ? TIME_UNSET : am->started_at;
+    t->since = am->gossip.withholds_alerts ? am->started_at : TIME_UNSET;
     t->meaning = meaning;
 }
 
@@ -510,5 +519,6 @@ struct health_problems health_problems_now(struct am *am, struct arena *mem)
     add_web_mistakes(am, mem, &ret);
     add_unshared_alerts(am, &ret);
     add_access_problems(am, mem, &ret);
+    add_rejected_senders(am, mem, &ret);
     return ret;
 }

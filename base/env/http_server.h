@@ -62,6 +62,9 @@ struct http_server_options {
     // Optional, on the core thread: whether this request is served without a password. It is asked
     // only about requests without a body.
     bool (*needs_no_password)(const void *owner, const struct http_exchange *);
+    // Optional, on the core thread: this request is about to get status 401. Its `user` is the name
+    // that the client has claimed, and may be empty.
+    void (*on_login_failed)(void *owner, const struct http_exchange *);
     void *owner;
     const struct web_config *web_config; // TLS, users, headers; NULL: plain
     bool is_ipv4_only;

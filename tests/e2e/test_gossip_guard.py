@@ -2,12 +2,15 @@
 """Where the API is restricted and any host can join the cluster, only named peers get alerts and history."""
 
 import json
+import socket
 import unittest
 
 import certificates
 import private_network
 from harness import World, alert, am_config, holds, request, rfc3339, wait_for
+from roles import web_config
 
+KEY = "MDEyMzQ1Njc4OWFiY2RlZg=="
 WARNING = "Alerts and history are not shared with a peer"
 
 
@@ -115,10 +118,61 @@ class GossipGuard(unittest.TestCase):
         self.check_shared([a, b])
 
     def test_encrypted_gossip_needs_no_names(self):
-        keys = "--cluster.encryption-key-file=" + self.world.write("keys", "MDEyMzQ1Njc4OWFiY2RlZg==")
+        keys = "--cluster.encryption-key-file=" + self.world.write("keys", KEY)
         a, b = self.peer("a", keys), self.peer("b", keys)
         b.introduce([a])
         self.check_shared([a, b])
+
+    def test_a_protected_server_without_cluster_flags_gossips_only_on_loopback(self):
+        private_network.ip("address", "add", "10.7.0.1/32", "dev", "lo")
+        self.addCleanup(private_network.ip, "address", "del", "10.7.0.1/32", "dev", "lo")
+        web = "--web.config.file=" + self.world.write("web.yml", web_config("ana"))
+        for api, flags, is_joinable in (
+                ("127.0.0.1", [], False), ("0.0.0.0", [web, "--web.open-probes"], False),
+                ("0.0.0.0", ["--web.user-header=X-User"], False), ("0.0.0.0", [], True),
+                ("127.0.0.1", ["--cluster.label=site"], True),
+                ("127.0.0.1", ["--cluster.listen-address=0.0.0.0:9094"], True)):
+            with self.subTest(api=api, flags=flags):
+                am = self.peer("a", api=api)
+                am.argv = [arg for arg in am.argv if not arg.startswith("--cluster.")] + flags
+                am.start()
+                with socket.socket() as other_address:
+                    self.assertEqual(other_address.connect_ex(("10.7.0.1", 9094)) == 0, is_joinable)
+                self.assertEqual("Gossip listens only on loopback" in am.log(am.log_offset), not is_joinable)
+                am.stop()
+
+    def test_a_running_cluster_gets_its_first_key(self):
+        peers = [self.peer(name) for name in "ab"]
+        for am in peers:
+            am.introduce(peers)
+        self.check_shared(peers)
+        for stage, lines in enumerate((f"plain\r\n{KEY}\r\n", f"{KEY}\nplain\n", KEY)):
+            for am in peers:
+                am.stop()
+                am.argv = [arg for arg in am.argv if "encryption-key-file" not in arg]
+                am.argv.append("--cluster.encryption-key-file=" + self.world.write(f"keys{stage}", lines))
+                name = f"Stage{stage}{am.name}"
+                self.post(am.start(), name)
+                wait_for("the alert at both peers", lambda: all(all(self.shows(p, name)) for p in peers), alive=peers)
+        self.assertEqual([am.metric("tocsin_cluster_unnamed_peers") for am in peers], [0, 0])
+
+    def test_the_line_plain_counts_as_unprotected_until_a_restart(self):
+        keys = "--cluster.encryption-key-file=" + self.world.write("keys", f"{KEY}\nplain\n")
+        a, b = self.peer("a", keys), self.peer("b", keys, api="0.0.0.0")
+        b.introduce([a])
+        for am in (a, b):
+            am.start()
+        wait_for("the warning", lambda: WARNING in a.log(), alive=[a, b])
+        self.world.write("keys", KEY)
+        self.assertEqual(request("POST", a.address, "/-/reload").status, 200)
+        self.assertIn("A restart ends this problem", a.get("/api/v2/troubles").text)
+
+    def test_a_reload_cannot_open_the_gossip_of_a_protected_server(self):
+        keys = "--cluster.encryption-key-file=" + self.world.write("keys", KEY)
+        protected, unprotected = self.peer("a", keys).start(), self.peer("b", keys, api="0.0.0.0").start()
+        self.world.write("keys", f"{KEY}\nplain\n")
+        self.assertIn("needs a restart", request("POST", protected.address, "/-/reload").text)
+        self.assertEqual(request("POST", unprotected.address, "/-/reload").status, 200)
 
     def test_peers_that_name_each_other(self):
         peers = [self.peer(name) for name in "abc"]

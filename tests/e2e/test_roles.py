@@ -104,11 +104,14 @@ class Identity(Roles):
     def test_a_proxy_with_a_secret_beside_anonymous_senders(self):
         self.start(f"proxy: {{secret: {SECRET}}}\n"
                    "grants: [{role: sender, anonymous: true}, {role: responder, users: [ana]}]", "{}")
-        for secret, may_post, may_silence in ((None, True, False), (SECRET, False, True), (SECRET[::-1], False, False)):
+        for secret, may_post, may_silence in ((None, False, False), (SECRET, False, True), (SECRET[::-1], False, False)):
             caller = {"X-Forwarded-User": "ana", **({"Tocsin-Proxy-Secret": secret} if secret else {})}
             self.assertEqual(self.call(caller, "POST", "/api/v2/alerts", []).status, 200 if may_post else 403)
             self.assertEqual(self.call(caller, "POST", "/api/v2/silences", silence(("a", "=", "b"))).status,
                              200 if may_silence else 403)
+        self.assertEqual(self.call({}, "POST", "/api/v2/alerts", []).status, 200)
+        self.assertEqual([p["name"] for p in self.am.get("/api/v2/troubles").json()],
+                         ["a proxy without the right Tocsin-Proxy-Secret header"])
         self.assertNotIn(SECRET, self.am.log())
 
     def test_a_verified_certificate_is_a_login(self):
@@ -199,8 +202,9 @@ class Start(Roles):
         def tls(policy):
             return "--cluster.tls-config=" + self.world.write("gossip.yml", json.dumps(certificates.gossip_config(policy)))
 
-        for policy in (None, "VerifyClientCertIfGiven"):
-            Process.start(self.prepare(cluster=True, flags=[USER_HEADER, *([tls(policy)] if policy else [])]))
+        staged = "--cluster.encryption-key-file=" + self.world.write("keys", "A" * 43 + "=\nplain\n")
+        for flags in ([], [tls("VerifyClientCertIfGiven")], [staged]):
+            Process.start(self.prepare(cluster=True, flags=[USER_HEADER, *flags]))
             self.assertEqual(self.am.wait_exit(), 1)
             self.assertIn("--web.access-file needs protected gossip", self.am.log(self.am.log_offset))
         for flag in (tls("RequireAndVerifyClientCert"),

@@ -5,7 +5,7 @@ import os
 import unittest
 
 from harness import Process, alert, wait_for
-from roles import ACCESS, LOGINS, Roles, login, person, web_config
+from roles import ACCESS, HASH, LOGINS, Roles, login, person, web_config
 
 SENDER = "  - {role: sender, logins: [sender]}\n"
 # These five are also tried in a running server.
@@ -102,6 +102,47 @@ class Mistakes(Roles):
         self.assertRegex(self.am.log(), "level=WARN .*line 8: .*karma.* cannot log in")
         self.assertEqual(self.problems(), [])
 
+    def test_a_pasted_name_fails_only_the_check(self):
+        for right, wrong, cause in (
+                ("[staff]", "['staff ']", 'line 6: "staff " in groups begins or ends with a space'),
+                ("[staff]", "[all\u00a0staff]", r'"all\u00a0staff" in groups has an invisible character'),
+                ("[ana]", "[ana\u200b]", r'line 11: "ana\u200b" in users has an invisible character'),
+                ("[karma]", "[\u201ckarma\u201d]", "in logins is in typographic quotes"),
+                ("{team: db}", "{team: \u2018db\u2019}", "in silences_need is in typographic quotes"),
+                ("logins: [nginx]", "secret: 'hunter2-hunter2-hunter2 '", '"<secret>" in secret begins or ends')):
+            with self.subTest(cause):
+                code, output = self.check(ACCESS.replace(right, wrong))
+                self.assertEqual(code, 1)
+                self.assertIn(cause, output)
+        self.assertEqual(self.check(ACCESS.replace("[ana]", "[Se\u00e1n O\u2019Brien, \u5c71\u7530\u3000\u82b1]"))[0], 0)
+        self.start(ACCESS.replace("[staff]", "['staff ']"))
+        self.assertRegex(self.am.log(), "level=WARN .*line 6: .*begins or ends with a space")
+
+    def check_lock_out_is_reported(self):
+        self.replace("web.yml", web_config("admin", "karma"))
+        wait_for("the lock-out", lambda: self.post(login("sender")) == 401, alive=[self.am])
+        self.assertEqual([self.post(login("guessed")), self.post({})], [401, 401])
+        self.assertEqual(self.await_problem("is not among the users")["name"], "login sender")
+        self.assertRegex(self.am.log(), 'Rejected alerts" .*client="login sender"')
+        self.assertNotIn("guessed", self.am.log())
+        self.replace("web.yml", web_config(*LOGINS).replace("sender: " + HASH, "sender: " + HASH[:-2] + "aW"))
+        wait_for("the other password", lambda: self.post(login("sender")) == 401 and
+                 self.problems()[0]["error"] == "has a wrong password", alive=[self.am])
+        self.replace("web.yml", web_config(*LOGINS))
+        wait_for("the sender's return", lambda: self.post(login("sender")) == 200, alive=[self.am])
+        self.assertEqual(self.problems(), [])
+
+    def test_one_of_two_senders_is_locked_out(self):
+        self.start(ACCESS.replace("[sender]", "[sender, karma]"))
+        self.check_lock_out_is_reported()
+
+    def test_a_sender_is_locked_out_of_a_server_without_roles(self):
+        am = self.prepare(flags=["--web.open-probes"])
+        am.argv = [arg for arg in am.argv if not arg.startswith("--web.access-file")]
+        am.start()
+        self.assertEqual(self.post(login("sender")), 200)
+        self.check_lock_out_is_reported()
+
     def test_a_sender_under_users_is_a_slip(self):
         self.start()
         slip = ACCESS.replace("logins: [sender]", "users: [sender]")
@@ -129,7 +170,7 @@ class Mistakes(Roles):
         self.assertEqual(self.problems(), [], "a person's attempt is no problem")
         self.assertEqual([self.post(login("nobody")), self.post(login("sender"))], [403, 200])
         self.assertEqual(self.await_problem("lacks the role sender")["name"], "login nobody")
-        self.assertRegex(self.am.log(), "Rejected alerts .*the login .*nobody")
+        self.assertRegex(self.am.log(), "Rejected alerts.*the login .*nobody")
         self.assertIn("tocsin_http_rejected_posts_total 2\n", self.call(login("nobody"), "GET", "/metrics").text)
         self.replace("access.yml", ACCESS.replace("[sender]", "[sender, nobody]"))
         wait_for("the new grant", lambda: self.post(login("nobody")) == 200, alive=[self.am])

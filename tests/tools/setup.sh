@@ -23,7 +23,7 @@ HELPER_PACKAGES=(chromium dnsmasq-base git jq kcat nftables nginx-light fish zsh
 command -v kubectl >/dev/null || HELPER_PACKAGES+=(kubernetes-client)
 NIGHTLY_PACKAGES=("${RELEASE_PACKAGES[@]}" busybox debootstrap docker-registry dpkg-dev file iptables llvm qemu-user systemd-container
     lintian libgnutls-dane0 libidn12 libnss-wrapper) # the last three for Exim
-NIGHTLY_CONDA_PACKAGES=(kubernetes-server=1.34 kubernetes-client=1.34 etcd coredns)
+NIGHTLY_CONDA_PACKAGES=(kubernetes-server=1.34 kubernetes-client=1.34 etcd coredns oauth2-proxy=7.15)
 DEMO_PACKAGES=(python3 curl procps victoria-metrics)
 declare -gA CPU=([amd64]=x86_64 [arm64]=aarch64) # by Debian's name of the architecture
 

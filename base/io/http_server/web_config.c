@@ -94,6 +94,9 @@ static void respond(struct exchange *x, int status, const char *text,
 static void respond_unauthorized(struct exchange *x)
 {
     static const struct http_header BASIC = {S_INIT("WWW-Authenticate"), S_INIT("Basic")};
+    const struct http_server_options *opt = &x->server->opt;
+    if (opt->on_login_failed)
+        opt->on_login_failed(opt->owner, &x->public);
     respond(x, 401, "Unauthorized\n", &BASIC);
 }
 
