@@ -8,6 +8,7 @@
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/core/path.h"
+#include "base/service/browser.h"
 #include "base/text/encode.h"
 
 #define PATH_BYTES_MAX ((size_t)32 << 10)
@@ -236,9 +237,22 @@ static str escaped_path(str raw, str decoded, struct arena *mem)
     return arena_str(mem, buf_str(&text));
 }
 
+static bool is_rebound(const struct am_web *web, const struct http_exchange *x)
+{
+    for (size_t i = 0; i < web->server_count; i++) {
+        if (browser_is_rebound(x, web->addrs[i], web->external_url))
+            return true;
+    }
+    return false;
+}
+
 static void serve(struct web_request *r)
 {
     struct http_exchange *x = r->x;
+    if (is_rebound(&r->am->web, x)) {
+        web_reply_error(r, 403, S(BROWSER_REBOUND_TEXT));
+        return;
+    }
     defer(buf_done) struct buf decoded = {0};
     bool is_path = str_starts(x->path, S("/")) && x->path.n <= PATH_BYTES_MAX;
     if (!is_path || !url_path_unescape(x->path, &decoded)) {

@@ -29,3 +29,15 @@ struct http_header browser_frame_policy(const struct flag_strs *sites, struct ar
 // A page can suppress them all in a GET, so a browser's request without any counts as cross-site.
 // The route must not grant CORS preflights, which would let other pages set the X- headers.
 bool browser_is_cross_site(const struct http_exchange *x, str external_url);
+
+#define BROWSER_REBOUND_TEXT                                                                       \
+    "this server listens on loopback, and does not know this host name; open it as localhost, "    \
+    "or put the name into its external URL"
+
+// Returns whether a browser has reached `listener` on loopback under a foreign name. That is how
+// DNS rebinding looks: another site lets its name resolve to 127.0.0.1, and the browser then takes
+// this server for that site's own origin. Call it for each address that the server listens on.
+//
+// A listener on any other address is not checked, because people use names for it that the server
+// cannot know.
+bool browser_is_rebound(const struct http_exchange *x, struct addr listener, str external_url);

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Pages of other sites cannot frame the web UIs, nor trigger a reload or a live lint."""
+"""Pages of other sites cannot frame the web UIs, trigger a reload or a live lint, or reach loopback by DNS rebinding."""
 
 import unittest
 from unittest import mock
 
 import browser
 import mock_http
-from harness import World, am_config, request, wait_for
+from harness import World, am_config, free_port, request, wait_for
 from private_network import Nodes
 
 RULES = "groups: [{name: g, interval: 1h, rules: [{alert: A, expr: up}]}]"
@@ -15,6 +15,7 @@ OWN = "frame-ancestors 'self'"
 FIREFOX = {"User-Agent": "Mozilla/5.0 (X11; Linux x86_64) Firefox/128.0", "Accept-Language": "en"}
 RELOADED = "api config reload was called"
 REJECTED = "only from the web UI"
+REBOUND = "does not know this host name"
 
 
 class EmptyPage(mock_http.Handler):
@@ -93,12 +94,46 @@ class OtherSites(unittest.TestCase):
         statuses = [request("GET", v.address, "/-/reload" + query, headers=FIREFOX).status for query in ("", "?authKey=k")]
         self.assertEqual(statuses, [401, 200])
 
+    def test_a_browser_cannot_reach_loopback_under_a_foreign_name(self):
+        am_second, v_second = f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
+        am = self.world.alertmanager("am", am_config("http://127.0.0.1:1/"), cluster=False,
+                                     flags=["--web.listen-address=" + am_second])
+        am.argv[am.argv.index(f"--web.external-url=http://{am.address}")] = "--web.external-url=http://own.example.org"
+        am.start()
+        v = self.vmalert("v", "-httpListenAddr=" + v_second, "-external.url=http://own.example.org")
+        for address, path in ((am.address, "/api/v2/status"), (am_second, "/"), (v.address, "/api/v1/rules"), (v_second, "/")):
+            port = address.split(":")[1]
+            for status, host, headers in (
+                    (403, f"other.example.org:{port}", FIREFOX),
+                    (403, f"127.0.0.1.example.org:{port}", FIREFOX),
+                    (403, f"other.example.org:{port}", {"User-Agent": "curl", "Accept-Language": "", "X-Requested-With": "fetch",
+                                                        "X-Forwarded-Host": "localhost", "Authorization": "Basic dTpw"}),
+                    (200, f"other.example.org:{port}", {}),  # a sender or a script
+                    (200, f"app.localhost:{port}", {**FIREFOX, "Sec-Fetch-Site": "none"}),
+                    (200, "proxy.example.org", FIREFOX),
+                    (200, "proxy.example.org:1", FIREFOX),
+                    (200, f"OWN.example.org:{port}", FIREFOX),
+                    (200, f"localhost:{port}", FIREFOX),
+                    (200, f"[::ffff:127.0.0.1]:{port}", FIREFOX),
+                    (200, address, FIREFOX)):
+                reply = request("GET", address, path, headers={**headers, "Host": host})
+                self.assertEqual((reply.status, REBOUND in reply.text), (status, status == 403), (address, host, headers))
+
+    def test_a_server_with_a_login_may_have_any_name(self):
+        am = self.alertmanager("am", "--web.open-probes", "--web.config.file=" + self.world.write(
+            "web.yml", "basic_auth_users: {me: $2b$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW}"))
+        v = self.vmalert("v", "-httpAuth.username=me", "-httpAuth.password=secret")
+        for server in am, v:
+            headers = {**FIREFOX, "Host": server.address.replace("127.0.0.1", "alias.example.org")}
+            self.assertEqual(server.get("/", headers=headers).status, 401)
+            self.assertEqual(server.get("/", headers={**headers, "Authorization": "Basic bWU6c2VjcmV0"}).status, 200)
+
     @unittest.skipUnless(browser.is_installed(), "chromium is not installed")
     def test_in_a_browser(self):
         site = self.enterContext(mock_http.Server(EmptyPage))
         am, v = self.alertmanager("am"), self.vmalert("v")
         framed = self.alertmanager("framed", f"--web.frame-ancestors=http://127.0.0.1:{site.server_port}")
-        rules = "--host-resolver-rules=MAP plain.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"
+        rules = "--host-resolver-rules=MAP plain 127.0.0.1, MAP rebound.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"
         with mock.patch.object(browser, "NO_OTHER_HOSTS", rules):
             chromium = self.enterContext(browser.Browser())
         page = chromium.open(f"http://127.0.0.1:{site.server_port}/")
@@ -109,7 +144,7 @@ class OtherSites(unittest.TestCase):
         loaded = [child["frame"]["url"] for child in page.call("Page.getFrameTree")["frameTree"]["childFrames"]]
         self.assertEqual([url for url in loaded if url.startswith("http")], [f"http://{framed.address}/"])
 
-        addresses = [v.address, v.address.replace("127.0.0.1", "plain.test")]  # only the first gets Sec-Fetch-Site
+        addresses = [v.address, v.address.replace("127.0.0.1", "plain")]  # only the first gets Sec-Fetch-Site
         attempts = [("/-/reload", "{mode: 'no-cors'}"),
                     ("/-/reload", "{mode: 'no-cors', referrerPolicy: 'no-referrer', headers: {'Accept-Language': ''}}"),
                     (self.lint_path(v), "{mode: 'no-cors', method: 'POST', referrerPolicy: 'no-referrer'}"),
@@ -125,6 +160,10 @@ class OtherSites(unittest.TestCase):
             page.click("../-/reload")
             wait_for("the reload", lambda: v.log().count(RELOADED) == count, alive=[v])
             page.wait("location.pathname === '/vmalert/groups'")
+
+        for server in am, v:
+            page.go(f"http://{server.address.replace('127.0.0.1', 'rebound.test')}/")
+            page.wait_text(REBOUND, "body")
 
 
 if __name__ == "__main__":

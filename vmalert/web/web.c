@@ -363,6 +363,18 @@ static bool is_same_site_only(const struct vmalert *v, const struct route *route
     return route && ((route->serve == serve_reload && !has_key) || route->serve == web_lint_live);
 }
 
+static bool is_rebound(const struct vmalert *v, const struct http_exchange *x)
+{
+    // Another site does not know the login, and a person needs the 401 in order to be asked for it.
+    if (v->opt->server.auth_username.n)
+        return false;
+    for (size_t i = 0; i < v->web.listener_count; i++) {
+        if (browser_is_rebound(x, v->web.listeners[i].bound, v->shared.templates.external_url_full))
+            return true;
+    }
+    return false;
+}
+
 // Removes -http.pathPrefix from *path. Returns false if it has responded with a redirect or an
 // error instead.
 static bool strip_prefix(struct vmalert *v, struct http_exchange *x, str *path)
@@ -410,6 +422,10 @@ void vmalert_serve(void *owner, struct http_exchange *x)
     struct vmalert *v = owner;
     struct buf decoded = {0};
     v->web.stats.requests++;
+    if (is_rebound(v, x)) {
+        web_respond_error(v, x, 403, S(BROWSER_REBOUND_TEXT));
+        return;
+    }
     str path =
         url_path_unescape(x->path, &decoded) ? arena_str(x->mem, buf_str(&decoded)) : x->path;
     buf_done(&decoded);
