@@ -88,6 +88,7 @@ struct am_web {
     struct http_server_counts connections; // summed over all servers
     struct web_mistakes mistakes;          // in --web.config.file
     const struct webconf *active_config;   // of that file; NULL without it
+    struct am_had_users *had_users;        // am_had_users.h
     struct am_api_counts counts;
     struct senders senders;
     str external_url;  // without a trailing slash

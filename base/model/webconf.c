@@ -210,6 +210,15 @@ bool webconf_check_users(const struct webconf *conf, struct err *err)
     return true;
 }
 
+bool webconf_check_after_users(const struct webconf *conf, struct err *err)
+{
+    if (conf->is_empty)
+        return err_set(err, ERR_INVALID, "the file is empty, or has only comments");
+    if (!conf->needs_password && conf->blank_key.n > 0)
+        return err_set(err, ERR_INVALID, "nothing follows the key %.*s", STR(conf->blank_key));
+    return true;
+}
+
 #define HASH_ADVICE " A restart would fail. Make the hash with htpasswd -B."
 
 str web_mistake_effect(enum web_mistake_kind kind)
@@ -220,9 +229,8 @@ str web_mistake_effect(enum web_mistake_kind kind)
             "This user keeps the previous password, and other users are not affected." HASH_ADVICE);
     case WEB_MISTAKE_USER_REFUSED:
         return S("This user cannot log in, and other users are not affected." HASH_ADVICE);
-    case WEB_MISTAKE_INCOMPLETE:
-        return S("The last good web settings stay active. A restart would fail to restore them: "
-                 "the server would start without the TLS or the passwords that the file lacks.");
+    case WEB_MISTAKE_TLS_LOST:
+        return S("The last good web settings stay active. A restart would turn TLS off.");
     case WEB_MISTAKE_INVALID:
         break;
     }

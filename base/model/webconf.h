@@ -11,8 +11,8 @@
 struct webconf;
 
 enum web_mistake_kind {
-    WEB_MISTAKE_INVALID,      // the file, or a file that it names, is unreadable or invalid
-    WEB_MISTAKE_INCOMPLETE,   // the file is valid, but looks like the remains of a failed write
+    WEB_MISTAKE_INVALID,      // the file, or a file that it names, is unusable
+    WEB_MISTAKE_TLS_LOST,     // the file has no TLS, but the server has started with TLS
     WEB_MISTAKE_HASH_KEPT,    // a user's hash is unusable, and the previous hash applies
     WEB_MISTAKE_USER_REFUSED, // a user's hash is unusable, and there is no previous hash
 };
@@ -45,6 +45,10 @@ struct web_config {
     // The server points *active at its active settings, and sets it to NULL when it stops. May be
     // NULL.
     const struct webconf **active;
+    // Called when a running server begins or ceases to require a password.
+    // May be NULL.
+    void (*on_users_changed)(void *owner, bool has_users);
+    void *owner;
 };
 
 struct web_rate_limit {
@@ -71,6 +75,11 @@ bool webconf_parse(str text, str dir, struct arena *mem, struct webconf *ret, st
 bool webconf_parse_with_any_hashes(str text, str dir, struct arena *mem, struct webconf *ret,
                                    struct err *err);
 bool webconf_check_users(const struct webconf *conf, struct err *err);
+
+// Checks a file that follows one with users, at a reload or at the next start. Fails with
+// ERR_INVALID if it has no users and looks like the remains of a failed write: it is empty, or
+// nothing follows one of its keys.
+bool webconf_check_after_users(const struct webconf *conf, struct err *err);
 
 // Fails with ERR_INVALID if the user's hash is unusable.
 bool webconf_check_user(const struct yaml_str_pair *user, struct err *err);

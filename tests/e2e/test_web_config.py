@@ -51,8 +51,19 @@ class WebConfig(unittest.TestCase):
         self.path = self.replace(text)
         self.am = self.world.alertmanager("am", "{route: {receiver: r}, receivers: [{name: r}]}", cluster=False,
                                           flags=["--web.config.file=" + self.path, *flags])
+        self.had_users = os.path.join(self.am.data, "had-users")
+        self.start_again()
+
+    def start_again(self):
         Process.start(self.am)
         wait_for("the start", lambda: self.get("sender", "/-/ready").status == 200, alive=[self.am])
+
+    def expect_failed_start(self, cause):
+        offset = len(self.am.log())
+        Process.start(self.am)
+        self.assertEqual(self.am.wait_exit(), 1)
+        self.assertRegex(self.am.log(offset),
+                         f"had users in the last run, but now .*{cause}.*write {{}}.*delete {self.had_users}")
 
     def get(self, user, path="/api/v2/alerts"):
         headers = {"Authorization": "Basic " + base64.b64encode(user.encode() + b":secret").decode()} if user else {}
@@ -77,12 +88,12 @@ class WebConfig(unittest.TestCase):
         self.assertNotIn(SALT, reply.text)
         return reply.json()
 
-    def expect_problem(self, cause):
+    def expect_problem(self, cause, restart="fail"):
         wait_for(f"the problem '{cause}'", lambda: any(cause in p["error"] for p in self.problems()), alive=[self.am])
         [problem] = self.problems()
         self.assertEqual(problem["kind"], "web_config")
         self.assertIn(self.path, problem["name"])
-        self.assertIn("A restart would fail", problem["meaning"])
+        self.assertIn("A restart would " + restart, problem["meaning"])
 
     def expect_no_problem(self):
         wait_for("the end of the problems", lambda: self.problems() == [], alive=[self.am])
@@ -152,12 +163,64 @@ class WebConfig(unittest.TestCase):
         self.await_log("requests need no password")
         self.assertEqual((self.get(None).status, self.problems()), (200, []))
 
+    def test_a_start_does_not_lose_the_users_of_the_last_run(self):
+        self.start(SENDER)
+        self.am.stop()
+        for text, cause in (("", "empty"), ("# rendered\n", "empty"), ("---\n", "empty"), ("\ufeff\n", "empty"),
+                            ("basic_auth_users:\n", "nothing follows"), ("http_server_config:\n", "nothing follows")):
+            self.replace(text)
+            self.expect_failed_start(cause)
+        self.replace(SENDER + "http_server_config:\n")
+        self.start_again()
+        self.assertEqual(self.statuses("sender", None), [200, 401])
+
+    def test_a_start_turns_passwords_off_on_request(self):
+        self.start(SENDER)
+        for turn_off in (lambda: self.replace("{}"), lambda: self.replace("basic_auth_users: {}"),
+                         lambda: (self.replace(""), os.unlink(self.had_users))):
+            self.am.stop()
+            turn_off()
+            self.start_again()
+            self.assertEqual(self.get(None).status, 200)
+            self.am.stop()
+            self.replace("")
+            self.start_again()
+            self.replace(SENDER)
+            wait_for("a password to be required", lambda: self.get(None).status == 401)
+
+    def test_a_start_knows_of_users_that_came_or_went_while_the_server_ran(self):
+        self.start("", f"--web.listen-address=127.0.0.1:{free_port()}")
+        self.replace(SENDER)
+        wait_for("a password to be required", lambda: self.get(None).status == 401)
+        self.am.stop()
+        self.replace("")
+        self.expect_failed_start("empty")
+
+        self.replace(SENDER)
+        self.start_again()
+        self.replace("{}")
+        wait_for("both listeners", lambda: self.am.log().count("requests need no password") == 2, alive=[self.am])
+        self.replace("")
+        holds("an empty file is no mistake without users", lambda: self.problems() == [], 1.5)
+        self.am.stop()
+        self.start_again()
+
+    def test_users_are_remembered_once_the_disk_works_again(self):
+        self.start("")
+        os.mkdir(self.had_users)  # makes the write fail, also for root
+        self.replace(SENDER)
+        self.await_log("Cannot store whether")
+        self.assertEqual(self.statuses("sender", None), [200, 401])
+        os.rmdir(self.had_users)
+        wait_for("the file", lambda: os.path.isfile(self.had_users), alive=[self.am])
+
     def test_a_server_that_has_started_with_tls_needs_tls_in_the_file(self):
         self.install_certificate("old")
         self.start(tls("old") + SENDER)
-        for text, cause in (users(other=HASH), "started with TLS"), ("", "empty"), ("{}", "started with TLS"):
+        without_tls = "started with TLS", "turn TLS off"
+        for text, problem in (users(other=HASH), without_tls), ("", ("empty", "fail")), ("{}", without_tls):
             self.replace(text)
-            self.expect_problem(cause)
+            self.expect_problem(*problem)
             self.assertEqual(self.statuses("sender", "other", None), [200, 401, 401])
 
     def test_a_late_certificate_is_noticed_without_any_request(self):

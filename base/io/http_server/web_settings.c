@@ -18,7 +18,6 @@ struct web_settings {
     struct arena mem; // holds `conf`
     struct webconf conf;
     struct tls *tls;
-    uint64_t active_stamp; // of the text that `conf` came from
 
     uint64_t read_stamp;            // of the latest text, even if it was rejected
     uint64_t tls_stamps[TLS_FILES]; // of the files that `conf` names
@@ -26,9 +25,11 @@ struct web_settings {
     mono_ns next_read_at;
     struct timer poll_timer;
 
-    struct web_mistakes *mistakes;    // never NULL
-    struct web_mistakes own_mistakes; // used if the owner keeps no list
-    const struct webconf **published; // web_config.active; may be NULL
+    struct web_mistakes *mistakes;                         // never NULL
+    struct web_mistakes own_mistakes;                      // used if the owner keeps no list
+    const struct webconf **published;                      // web_config.active; may be NULL
+    void (*on_users_changed)(void *owner, bool has_users); // may be NULL
+    void *owner;
 };
 
 // One reading of the file, on its way to becoming the active settings.
@@ -74,23 +75,17 @@ static bool version_load_tls(const struct web_settings *s, struct version *v)
     return v->tls != NULL;
 }
 
-// Rejects a valid file that looks like the remains of a failed write.
-static bool version_is_complete(const struct web_settings *s, struct version *v)
+static bool version_keeps_users(const struct web_settings *s, struct version *v)
 {
-    // A server may start with an empty file, and can go on with that same file.
-    if (v->stamp == s->active_stamp)
-        return true;
-    if (v->conf.is_empty)
-        return err_set(&v->error, ERR_INVALID, "the file is empty, or has only comments");
-    if (s->tls && !v->conf.has_tls)
-        return err_set(&v->error, ERR_INVALID,
-                       "the file has no TLS certificate in tls_server_config, but the server has "
-                       "started with TLS");
-    bool drops_passwords = s->conf.needs_password && !v->conf.needs_password;
-    if (drops_passwords && v->conf.blank_key.n > 0)
-        return err_set(&v->error, ERR_INVALID, "nothing follows the key %.*s",
-                       STR(v->conf.blank_key));
-    return true;
+    return !s->conf.needs_password || webconf_check_after_users(&v->conf, &v->error);
+}
+
+static bool version_keeps_tls(const struct web_settings *s, struct version *v)
+{
+    return !s->tls || v->conf.has_tls ||
+           err_set(&v->error, ERR_INVALID,
+                   "the file has no TLS certificate in tls_server_config, but the server has "
+                   "started with TLS");
 }
 
 // Gives each user with an unusable hash the active hash, or removes the user if there is none.
@@ -117,7 +112,6 @@ static void activate(struct web_settings *s, struct version *v)
     s->mem = v->mem;
     v->mem = (struct arena){0};
     s->conf = v->conf;
-    s->active_stamp = v->stamp;
 }
 
 // ---- mistakes ------------------------------------------------------------------------------
@@ -185,10 +179,11 @@ static void publish_mistakes(struct web_settings *s, struct web_mistakes *found 
 static bool version_prepare(const struct web_settings *s, struct version *v,
                             struct web_mistakes *ret_mistakes)
 {
-    bool is_valid = v->error.code == ERR_NONE && version_parse(s, v) && version_load_tls(s, v);
-    bool is_usable = is_valid && version_is_complete(s, v);
+    bool is_valid = v->error.code == ERR_NONE && version_parse(s, v) && version_load_tls(s, v) &&
+                    version_keeps_users(s, v);
+    bool is_usable = is_valid && version_keeps_tls(s, v);
     if (!is_usable)
-        add_mistake(ret_mistakes, is_valid ? WEB_MISTAKE_INCOMPLETE : WEB_MISTAKE_INVALID, S(""),
+        add_mistake(ret_mistakes, is_valid ? WEB_MISTAKE_TLS_LOST : WEB_MISTAKE_INVALID, S(""),
                     &v->error);
     add_unusable_hashes(s, &v->conf, ret_mistakes);
     return is_usable;
@@ -223,6 +218,8 @@ static void reload(struct web_settings *s, bool is_forced)
     if (s->is_rejected)
         return;
     warn_of_surprises(s, &v.conf);
+    if (s->on_users_changed && s->conf.needs_password != v.conf.needs_password)
+        s->on_users_changed(s->owner, v.conf.needs_password);
     version_repair_users(s, &v);
     activate(s, &v);
     if (s->tls) { // a listener that has started without TLS stays without it
@@ -297,6 +294,8 @@ struct web_settings *web_settings_new(struct env *env, const struct web_config *
     struct web_settings *s = mem_new(struct web_settings);
     s->env = env;
     s->mistakes = config->mistakes ? config->mistakes : &s->own_mistakes;
+    s->on_users_changed = config->on_users_changed;
+    s->owner = config->owner;
     s->published = config->active;
     if (s->published)
         *s->published = &s->conf;

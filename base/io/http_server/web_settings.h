@@ -9,9 +9,9 @@
 //   any other mistake           The last good settings stay. The file is tried again every
 //                               WEB_SETTINGS_POLL, since a certificate that it names may come late.
 //
-// Some files would start a server, but are mistakes in a running one, because they are what a
-// failed write leaves: an empty file, a file without users that ends at a key, and a file
-// without TLS if the server has started with TLS.
+// Two kinds of valid file are mistakes too, because they are what a failed write leaves. One has
+// lost its users and fails webconf_check_after_users. The other has no TLS, although the server has
+// started with TLS.
 //
 // Each mistake is logged once, and is listed in web_config.mistakes while it lasts.
 // Thread: core.
