@@ -221,13 +221,20 @@ class Vmalert(Case):
     def test_a_late_password_is_never_empty(self):
         self.start("-httpAuth.username=me", f"-httpAuth.password=file://{self.world.folder}/password")
         self.world.write("password", "")
-        holds("the refusal", lambda: self.status_for(b"") == 401, CACHE_SECONDS)
+        holds("the refusal", lambda: self.status_for(b"") == 403, CACHE_SECONDS)
         self.world.write("password", "late")
         wait_for("the password", lambda: self.status_for(b"late") == 200, alive=[self.vmalert])
 
-    def test_a_password_that_is_empty_at_the_start_is_accepted(self):
-        self.start("-httpAuth.username=me", "-httpAuth.password=file://" + self.world.write("password", ""))
-        holds("the empty password", lambda: self.status_for(b"") == 200, CACHE_SECONDS)
+    def test_a_password_or_key_that_is_empty_at_the_start_admits_nobody(self):
+        self.start("-httpAuth.username=me", "-httpAuth.password=file://" + self.world.write("password", "\n"),
+                   "-flagsAuthKey=file://" + self.world.write("key", ""))
+        holds("the refusal", lambda: self.status_for(b"") == 403, CACHE_SECONDS)
+        self.expect_post(self.party)
+        for flag in "-httpAuth.password", "-flagsAuthKey":
+            self.assertEqual(self.vmalert.log().count(flag + " is empty, so requests are rejected"), 1)
+        self.world.write("password", "mended")
+        wait_for("the password", lambda: self.status_for(b"mended") == 200, alive=[self.vmalert])
+        self.assertEqual([self.status_for(b""), self.status_for(b"mended", "/flags?authKey=")], [401, 401])
 
     def test_rules_of_an_unfinished_file_return_without_a_signal(self):
         first = self.RULES.replace("name: g", "name: h").replace("alert: A", "alert: B")

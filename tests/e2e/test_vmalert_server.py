@@ -82,6 +82,31 @@ class Access(Case):
         self.assertIn('flag{name="reloadAuthKey", value="secret", is_set="true"} 1', text)
         v.stop()
 
+    def test_a_half_given_login_leaves_only_the_probes(self):
+        second = f"-httpListenAddr=127.0.0.1:{free_port()}"
+        for i, (flags, cause) in enumerate((
+                (["-httpAuth.password=p"], "-httpAuth.password needs -httpAuth.username"),
+                (["-httpAuth.username=u", "-httpAuth.password="], "-httpAuth.password is empty"),
+                (["-mtlsCAFile=ca.crt"], "-mtlsCAFile needs -mtls"),
+                ([second, "-mtlsCAFile=,ca.crt"], "-mtlsCAFile needs -mtls"))):
+            v = self.vmalert(f"v{i}", flags).start()
+            wait_for("the cause and an evaluation", lambda: cause in v.log() and "connection refused" in v.log(), alive=[v])
+            for path in "/health", "/-/healthy", "/-/ready":
+                self.assertEqual(v.get(path).status, 200, path)
+            for path in "/", "/api/v1/rules", "/metrics", "/flags", "/-/reload":
+                for headers in {}, basic("", "p"), basic("u", ""):
+                    reply = v.get(path, headers=headers)
+                    self.assertEqual((reply.status, cause in reply.text), (403, True), path)
+            v.stop()
+
+    def test_flags_that_ask_for_no_secret_reject_nobody(self):
+        for i, flags in enumerate((["-httpAuth.username=", "-httpAuth.password=", "-mtlsCAFile="], ["-httpAuth.username=u"],
+                                   ["-tlsCertFile=server.crt"])):
+            v = self.vmalert(f"v{i}", flags).start()
+            self.assertEqual(v.get("/api/v1/rules", headers=basic("u", "")).status, 200)
+            v.stop()
+            self.assertEqual("-tlsCertFile has no effect without -tls" in v.log(), "-tlsCertFile=server.crt" in flags)
+
     def test_keys_from_a_web_server(self):
         source = Texts()
         self.addCleanup(source.close)
@@ -241,6 +266,17 @@ class Tls(Case):
         with self.assertRaises((OSError, http.client.HTTPException)):
             self.ask(v, self.context())
         v.stop()
+
+    def test_one_client_ca_may_serve_only_one_of_two_addresses(self):
+        self.certificate("server", 1)
+        plain = f"127.0.0.1:{free_port()}"
+        v = self.vmalert(flags=["-httpListenAddr=" + plain, "-tls=true,false", "-mtls=true,false",
+                                "-mtlsCAFile=" + self.path("ca.crt"),
+                                "-tlsCertFile=" + self.path("server.crt"), "-tlsKeyFile=" + self.path("server.key")])
+        Process.start(v)
+        wait_for("the rules", lambda: request("GET", plain, "/api/v1/rules").status == 200, alive=[v])
+        v.stop()
+        self.assertNotIn("has no effect", v.log())
 
     def test_versions_and_suites(self):
         self.certificate("server", 1)

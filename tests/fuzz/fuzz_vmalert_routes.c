@@ -28,7 +28,7 @@ static struct vmalert *start(struct rig *r, uint8_t with)
                     "-notifier.blackhole",
                     with & WITH_PREFIX ? "-http.pathPrefix=/vm" : "-http.pathPrefix=",
                     with & WITH_PASSWORD ? "-httpAuth.username=u" : "-httpAuth.username=",
-                    "-httpAuth.password=p",
+                    with & WITH_PASSWORD ? "-httpAuth.password=p" : "-httpAuth.password=",
                     "-metricsAuthKey=k",
                     "-reloadAuthKey=k"};
     struct err err = ERR_INIT;

@@ -11,6 +11,11 @@ static bool is_file(str source)
     return str_starts(source, S("file://"));
 }
 
+static bool is_reference(str source)
+{
+    return is_file(source) || path_is_url(source);
+}
+
 static void complain(const struct password *p, const struct err *why)
 {
     defer(buf_done) struct buf quoted = {0};
@@ -24,17 +29,19 @@ static void complain(const struct password *p, const struct err *why)
 static void take_value(struct password *p, str text)
 {
     str value = str_trim_right_unicode(text);
-    // A file is empty for a moment while it is rewritten. Anybody could log in during that moment.
-    if (value.n == 0 && !p->may_be_empty) {
+    if (value.n > 0) {
+        buf_wipe(&p->value);
+        buf_put(&p->value, value);
+    } else if (p->value.n > 0) { // a file is empty for a moment while it is rewritten
         struct err err = ERR_INIT;
-        err_set(&err, ERR_INVALID, "it is empty; restart vmalert to allow an empty password");
+        err_set(&err, ERR_INVALID, "it is empty");
         complain(p, &err);
-        return;
+    } else if (!p->is_empty) {
+        log_printf(&p->env->log, LOG_ERROR, LOG_WHERE,
+                   "the file or URL of -%s is empty, so requests are rejected until it has a value",
+                   p->flag);
     }
-    buf_wipe(&p->value);
-    buf_put(&p->value, value);
-    p->is_known = true;
-    p->may_be_empty = value.n == 0;
+    p->is_empty = p->value.n == 0;
 }
 
 static str path_of(const struct password *p)
@@ -42,8 +49,8 @@ static str path_of(const struct password *p)
     return str_skip(p->source, S("file://").n);
 }
 
-// The first request may come much later, and must not decide whether the password may be empty.
-// That request reads the file again, and logs a failure.
+// The first request may come much later, when the file has been emptied. That request reads the
+// file again, and logs a failure.
 static void read_file_at_start(struct password *p)
 {
     struct err err = ERR_INIT;
@@ -54,8 +61,6 @@ static void read_file_at_start(struct password *p)
     buf_make_utf8(&text);
     if (is_read && text.n <= PASSWORD_BYTES_MAX)
         take_value(p, buf_str(&text));
-    else
-        p->may_be_empty = false;
 }
 
 static void read_file(struct password *p)
@@ -102,7 +107,7 @@ static void refresh(struct password *p)
 
 void password_init(struct password *p, struct env *env, const char *flag, str source)
 {
-    *p = (struct password){.env = env, .flag = flag, .source = source, .may_be_empty = true};
+    *p = (struct password){.env = env, .flag = flag, .source = source};
     for (size_t i = 0; i < PASSWORD_UNKNOWN_WORDS; i++)
         p->unknown[i] = env_random(env);
     if (is_file(source))
@@ -121,10 +126,17 @@ void password_done(struct password *p)
 
 static str current(struct password *p)
 {
-    if (!is_file(p->source) && !path_is_url(p->source))
+    if (!is_reference(p->source))
         return p->source;
     refresh(p);
-    return p->is_known ? buf_str(&p->value) : str_from(p->unknown, sizeof(p->unknown));
+    return p->value.n ? buf_str(&p->value) : str_from(p->unknown, sizeof(p->unknown));
+}
+
+bool password_is_empty(struct password *p)
+{
+    if (is_reference(p->source) && p->value.n == 0)
+        refresh(p);
+    return p->is_empty;
 }
 
 bool secret_matches(str wanted, str given)

@@ -6,7 +6,7 @@
 // read, the password is a random one. A failed read is logged and keeps the previous password. URLs
 // are fetched in the background, and requests meanwhile are checked against the last known value.
 //
-// An empty value counts as a failed read, unless the password has been empty since the start.
+// An empty value counts as a failed read, so a reference never yields an empty password.
 // Thread: core.
 #pragma once
 #include "base/env/env.h"
@@ -24,8 +24,8 @@ struct password {
     struct buf value; // the last value read from a reference
     uint64_t unknown[PASSWORD_UNKNOWN_WORDS];
     mono_ns tried_at;
-    bool was_tried, is_known;
-    bool may_be_empty; // false once a value was not empty, or if the file was missing at the start
+    bool was_tried;
+    bool is_empty;          // the reference has been read, and has always been empty
     struct http_call *call; // the running fetch, or NULL
 };
 
@@ -37,6 +37,9 @@ static inline bool password_is_required(const struct password *p)
 {
     return p->source.n > 0;
 }
+
+// Returns whether the reference has been read, and has never had a value.
+bool password_is_empty(struct password *p);
 
 bool password_matches(struct password *p, str given);
 

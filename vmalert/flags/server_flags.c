@@ -51,7 +51,7 @@ static const struct server_flag {
       "Password of HTTP Basic authentication; see -httpAuth.username. May be file:///path or an "
       "http(s) URL"),
     F("httpAuth.username", FLAG_STR, auth_username, "",
-      "User name of HTTP Basic authentication; empty: no authentication"),
+      "User name of HTTP Basic authentication; without it and -httpAuth.password, there is none"),
     F("httpListenAddr", FLAG_STRS, http_listen_addr, NULL,
       "Addresses to serve HTTP on: HOST:PORT, or unix:PATH for a Unix socket; "
       "default " SERVER_FLAGS_LISTEN),
@@ -163,6 +163,27 @@ bool server_flags_check(const struct server_flags *f, struct err *err)
     }
     return browser_check_ancestors(&f->frame_ancestors, err) ||
            err_wrap(err, "-http.frameAncestors");
+}
+
+static bool is_on_anywhere(const struct server_flags *f, const struct flag_bools *switches)
+{
+    for (size_t i = 0; i < server_flags_address_count(f); i++) {
+        if (flag_bools_at(switches, i))
+            return true;
+    }
+    return false;
+}
+
+bool server_flags_has_unused_file(const struct server_flags *f, const struct flag_strs *files,
+                                  const struct flag_bools *switches)
+{
+    if (files->count == 1)
+        return files->items[0].n > 0 && !is_on_anywhere(f, switches);
+    for (size_t i = 0; i < server_flags_address_count(f); i++) {
+        if (flag_strs_at(files, i).n > 0 && !flag_bools_at(switches, i))
+            return true;
+    }
+    return false;
 }
 
 // ---- TLS ---------------------------------------------------------------------------------------

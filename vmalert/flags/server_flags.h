@@ -43,6 +43,11 @@ size_t server_flags_first_tcp(const struct server_flags *f);
 // Rejects unsupported or contradictory flags. Errors: ERR_UNSUPPORTED, ERR_INVALID.
 bool server_flags_check(const struct server_flags *f, struct err *err);
 
+// Returns whether `files` names a file that no address uses, because its switch is off. A single
+// file applies to all addresses, so it is enough that one of them has the switch.
+bool server_flags_has_unused_file(const struct server_flags *f, const struct flag_strs *files,
+                                  const struct flag_bools *switches);
+
 // server_flags_tls builds the TLS configuration for an address that has TLS. Its strings are
 // borrowed or in `mem`. The certificate is not read yet.
 bool server_flags_has_tls(const struct server_flags *f, size_t index);

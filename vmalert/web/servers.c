@@ -30,6 +30,35 @@ static void init_passwords(struct vmalert *v)
         password_init(&v->web.passwords[ALL[i].access], v->env, ALL[i].flag, ALL[i].source);
 }
 
+static str find_login_mistake(const struct vmalert_options *opt)
+{
+    const struct server_flags *f = &opt->server;
+    if (f->auth_password.n && f->auth_username.n == 0)
+        return S("-httpAuth.password needs -httpAuth.username");
+    // An unset variable leaves the flag empty. A user name without that flag is meant as it is.
+    if (f->auth_username.n && f->auth_password.n == 0 &&
+        vmalert_flag_is_set(opt, &f->auth_password))
+        return S("-httpAuth.password is empty");
+    if (server_flags_has_unused_file(f, &f->mtls_ca_file, &f->mtls))
+        return S("-mtlsCAFile needs -mtls");
+    return S("");
+}
+
+// These mistakes do not fail the start, because no rule would be evaluated then.
+static void check_protection(struct vmalert *v)
+{
+    const struct server_flags *f = &v->opt->server;
+    v->web.login_mistake = find_login_mistake(v->opt);
+    if (v->web.login_mistake.n)
+        log_printf(
+            &v->env->log, LOG_ERROR, LOG_WHERE,
+            "%.*s; rules are evaluated, but all HTTP requests except the probes are rejected",
+            STR(v->web.login_mistake));
+    if (server_flags_has_unused_file(f, &f->tls_cert_file, &f->tls))
+        log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
+                   "-tlsCertFile has no effect without -tls, so plain HTTP is served");
+}
+
 // Writes the bound address, so that port 0 shows as the port that was chosen.
 static void put_address(struct buf *b, const struct web_listener *l)
 {
@@ -97,6 +126,7 @@ bool vmalert_servers_start(struct vmalert *v, struct err *err)
     if (!server_flags_check(f, err))
         return false;
     init_passwords(v);
+    check_protection(v);
     v->web.listeners = mem_array(struct web_listener, count);
     for (size_t i = 0; i < count; i++) {
         if (server_flags_address(f, i).n && !start_server(v, i, err))

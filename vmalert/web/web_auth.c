@@ -59,19 +59,27 @@ static bool admit_key(struct vmalert *v, struct http_exchange *x, struct passwor
     return false;
 }
 
+// ---- admission ---------------------------------------------------------------------------------
+
+static str login_mistake(struct vmalert *v)
+{
+    if (v->web.login_mistake.n == 0 && password_is_empty(&v->web.passwords[WEB_BASIC]))
+        return S("the file or URL of -httpAuth.password is empty");
+    return v->web.login_mistake;
+}
+
 bool web_admit(struct vmalert *v, struct http_exchange *x, enum web_access access)
 {
-    switch (access) {
-    case WEB_FREE:
+    if (access == WEB_FREE)
         return true;
-    case WEB_BASIC:
-        return admit_basic(v, x);
-    case WEB_FLAGS:
-    case WEB_METRICS:
-    case WEB_PPROF:
-    case WEB_RELOAD:
-        break;
+    str mistake = login_mistake(v);
+    if (mistake.n) {
+        web_respond_error(
+            v, x, 403, arena_printf(x->mem, "vmalert serves only its probes: %.*s", STR(mistake)));
+        return false;
     }
+    if (access == WEB_BASIC)
+        return admit_basic(v, x);
     struct password *key = &v->web.passwords[access];
     return password_is_required(key) ? admit_key(v, x, key) : admit_basic(v, x);
 }

@@ -46,6 +46,7 @@ struct vmalert_web {
     struct web_listener *listeners;
     size_t listener_count;
     struct password passwords[WEB_ACCESS_COUNT]; // the entry WEB_FREE is unused
+    str login_mistake; // why the flags do not give the protection that they ask for; may be empty
     struct web_stats stats;
     struct list gatherings;  // requests that wait for other shard members (web/web_cluster.h)
     struct list graphs;      // requests that wait for the datasource (web/web_graph.h)
