@@ -66,6 +66,7 @@ static void on_connection(void *cls, struct MHD_Connection *connection, void **c
 {
     struct http_daemon *d = cls;
     if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
+        exchange_on_closed(*context);
         connection_give_back(take(context));
         return;
     }

@@ -4,7 +4,9 @@
 #include "base/io/http_server/http_exchange.h"
 
 #include "base/core/alloc.h"
+#include "base/text/web/url.h"
 
+#include <gnutls/gnutls.h>
 #include <netinet/tcp.h>
 
 #define FIRST_REQUEST_WITHIN DUR_SECONDS(2)
@@ -96,6 +98,7 @@ void exchange_on_completed(void *cls, UNUSED struct MHD_Connection *connection, 
     list_remove(&x->link);
     d->server->active_count--;
     x->connection = NULL;
+    container_of(x->slot, struct connection, slot)->exchange = NULL;
     slot_mark_idle(x->core, x->slot);
     if (x->state == EXCHANGE_AWAY) {
         x->state = EXCHANGE_ABANDONED;
@@ -208,6 +211,11 @@ void *exchange_on_uri(void *cls, const char *uri, struct MHD_Connection *connect
     struct http_exchange *p = &x->public;
     p->target = origin_form(arena_str(&x->mem, str_c(uri)));
     str_cut(p->target, '?', &p->path, &p->query);
+    // microhttpd would now store each parameter, and 0.9 never responds if its memory runs out at
+    // that point. So the query is cut off in microhttpd's buffer, which `uri` points into.
+    char *question_mark = strchr((char *)(uintptr_t)uri, '?');
+    if (question_mark)
+        question_mark[1] = '\0';
     p->mem = &x->mem;
     p->reply = exchange_reply;
     const union MHD_ConnectionInfo *info =
@@ -217,6 +225,7 @@ void *exchange_on_uri(void *cls, const char *uri, struct MHD_Connection *connect
     p->user = arena_str(&x->mem, web_tls_client_name(c->tls));
     p->connected_at = c->opened_at;
     c->request_count++;
+    c->exchange = x;
     x->slot = &c->slot;
     note_progress(x);
     return x;
@@ -265,6 +274,11 @@ struct rejection {
 
 static const struct rejection TOO_LARGE = {MHD_HTTP_CONTENT_TOO_LARGE, "Request Entity Too Large",
                                            "http: request body too large\n"};
+static const struct rejection HEAD_TOO_LARGE = {MHD_HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
+                                                "Request Header Fields Too Large",
+                                                "the request line and headers are too large\n"};
+static const struct rejection TOO_MANY_PARAMS = {MHD_HTTP_BAD_REQUEST, "Bad Request",
+                                                 "the URL has too many parameters\n"};
 static const struct rejection TOO_BUSY = {MHD_HTTP_SERVICE_UNAVAILABLE, "Service Unavailable",
                                           "too many request bodies at once\n"};
 static const struct rejection NO_MEMORY = {
@@ -301,20 +315,66 @@ static enum MHD_Result reject(struct exchange *x, struct rejection rejection)
     return respond_before_body(x);
 }
 
-// microhttpd accepts no response in the middle of a body of unknown length. So this writes the
-// response straight to the socket, as far as it fits, and has the connection closed.
+// microhttpd sends no response in the middle of a body of unknown length, or if the connection's
+// memory is full. So this writes the response straight to the connection, as far as it fits, and
+// has the connection closed.
 static enum MHD_Result reject_late(struct exchange *x, struct rejection rejection)
 {
     char response[512];
-    if (x->server->has_tls)
-        return MHD_NO; // plain text cannot be written into a TLS stream
     int n = snprintf(response, sizeof(response),
                      "HTTP/1.1 %d %s\r\nContent-Type: text/plain; charset=utf-8\r\n"
                      "Connection: close\r\nContent-Length: %zu\r\n\r\n%s",
                      rejection.status, rejection.reason, strlen(rejection.text), rejection.text);
-    ssize_t sent = send(connection_fd(x), response, (size_t)n, MSG_DONTWAIT | MSG_NOSIGNAL);
+    const union MHD_ConnectionInfo *tls =
+        x->server->has_tls
+            ? MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)
+            : NULL;
+    ssize_t sent = tls ? gnutls_record_send(tls->tls_session, response, (size_t)n)
+                       : send(connection_fd(x), response, (size_t)n, MSG_DONTWAIT | MSG_NOSIGNAL);
     (void)sent; // best effort: the connection is closed anyway
     return MHD_NO;
+}
+
+// Returns how much of the connection's memory the request line and the headers take. microhttpd
+// keeps a second copy of the Cookie header, which it splits.
+static size_t head_bytes(const struct exchange *x)
+{
+    const struct http_exchange *p = &x->public;
+    int cookie_count = MHD_get_connection_values(x->connection, MHD_COOKIE_KIND, NULL, NULL);
+    return MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE)
+               ->header_size +
+           (p->header_count + (size_t)cookie_count) * HTTP_SERVER_FIELD_BYTES +
+           http_header_find(p->headers, p->header_count, S("Cookie")).n;
+}
+
+bool exchange_reject_if_full(struct exchange *x)
+{
+    // Only a Location grows with the request: a redirect repeats the query.
+    const char *location = MHD_get_response_header(x->response, "Location");
+    if (!location || head_bytes(x) + strlen(location) <= HTTP_SERVER_HEAD_BYTES_MAX)
+        return false;
+    reject_late(x, HEAD_TOO_LARGE);
+    return true;
+}
+
+// If the cookies of a request fill the connection's memory, microhttpd 0.9 closes the connection
+// without a response, and without calling exchange_on_completed. It has freed the TLS session by
+// now, so only a plain connection can still get a response.
+void exchange_on_closed(struct connection *c)
+{
+    void *context = c->exchange;
+    if (c->exchange && c->exchange->state == EXCHANGE_NEW && !c->tls)
+        reject_late(c->exchange, HEAD_TOO_LARGE);
+    exchange_on_completed(c->daemon, NULL, &context, MHD_REQUEST_TERMINATED_WITH_ERROR);
+}
+
+// url_params_parse would ignore the last parameters, which may be the filters of a change.
+static bool has_too_many_params(str query)
+{
+    size_t count = 1;
+    for (size_t i = 0; i < query.n; i++)
+        count += query.p[i] == '&';
+    return count > URL_PARAMS_MAX;
 }
 
 // Returns an error text if a reverse proxy could interpret the headers differently, which allows
@@ -374,12 +434,16 @@ static enum MHD_Result on_headers(struct exchange *x, const char *method)
 {
     const struct http_exchange *p = &x->public;
     take_headers(x, method);
+    if (head_bytes(x) > HTTP_SERVER_HEAD_BYTES_MAX)
+        return reject_late(x, HEAD_TOO_LARGE);
     const char *problem = ambiguity(p);
     if (problem)
         return reject(x, (struct rejection){.status = MHD_HTTP_BAD_REQUEST, .text = problem});
     str_to_u64(http_header_find(p->headers, p->header_count, S("Content-Length")), &x->body_length);
     if (x->body_length > x->server->opt.body_bytes_max)
         return reject(x, TOO_LARGE);
+    if (has_too_many_params(p->query))
+        return reject(x, TOO_MANY_PARAMS);
     if (!x->server->access ||
         (x->body_length <= HTTP_SERVER_SMALL_BODY_BYTES &&
          http_header_find(p->headers, p->header_count, S("Transfer-Encoding")).n == 0))

@@ -70,7 +70,8 @@ struct connection {
     // otherwise 0.
     mono_ns waiting_since;
     uint64_t request_count;
-    struct web_tls *tls; // NULL: plain HTTP
+    struct exchange *exchange; // NULL between requests
+    struct web_tls *tls;       // NULL: plain HTTP
 };
 
 // Returns when the kernel last received data on the socket. If it has received none, returns when
@@ -140,6 +141,7 @@ void http_daemon_end(struct http_daemon *d);
 // ---- http_exchange.c: on the daemon's loop -------------------------------------------------
 
 void exchanges_init(struct http_daemon *d);
+void exchange_on_closed(struct connection *c); // ends its exchange, if it still has one
 void exchanges_abort(struct http_daemon *d);
 void exchanges_free(struct http_daemon *d); // after microhttpd has stopped
 
@@ -147,6 +149,9 @@ void exchanges_free(struct http_daemon *d); // after microhttpd has stopped
 // exchange_return has already been called. Otherwise the connection is suspended until that call.
 bool exchange_visit_core(struct exchange *x, void (*fn)(void *exchange));
 void exchange_return(struct exchange *x);
+// Responds with 431 and returns true if the connection's memory has no room for the headers of
+// x->response. The connection must then be closed.
+bool exchange_reject_if_full(struct exchange *x);
 
 // microhttpd's callbacks; cls is the daemon.
 void *exchange_on_uri(void *cls, const char *uri, struct MHD_Connection *connection);

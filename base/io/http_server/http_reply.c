@@ -103,6 +103,8 @@ void exchange_reply(struct http_exchange *public, const struct http_reply *reply
 
 enum MHD_Result exchange_queue_response(struct exchange *x)
 {
+    if (exchange_reject_if_full(x))
+        return MHD_NO;
     if (x->daemon->is_stopping || !x->slot->is_kept)
         MHD_add_response_header(x->response, "Connection", "close");
     enum MHD_Result result =
