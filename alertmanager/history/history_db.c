@@ -10,6 +10,7 @@
 #include "alertmanager/history/history_db_internal.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
+#include "base/env/files.h"
 
 #define FORMAT 2 // PRAGMA user_version
 
@@ -113,7 +114,8 @@ static bool copy_file(const struct history_db *db, enum file from, enum file to)
     int in = open(path_of(db, from, &mem), O_RDONLY | O_CLOEXEC);
     if (in < 0)
         return false;
-    int out = open(path_of(db, to, &mem), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    int out =
+        open(path_of(db, to, &mem), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, FILE_MODE_PRIVATE);
     ssize_t bytes = out < 0 ? -1 : 1;
     while (bytes > 0)
         bytes = fsync(out) == 0 ? sendfile(out, in, NULL, COPY_PIECE_BYTES) : -1;
@@ -264,8 +266,19 @@ static void check_index(struct history_db *db)
         history_db_fail(db, SQLITE_CORRUPT, "the index of the blocks is damaged");
 }
 
+// SQLite would create a file that every user can read. It gives its side files this file's mode.
+static void create_if_missing(const struct history_db *db)
+{
+    int flags = O_WRONLY | O_CREAT | O_CLOEXEC;
+    bool is_missing = db->opt.directory && !exists(db, FILE_MAIN);
+    int fd = is_missing ? open(db->path, flags, FILE_MODE_PRIVATE) : -1;
+    if (fd >= 0)
+        close(fd);
+}
+
 static void connect_to_file(struct history_db *db)
 {
+    create_if_missing(db);
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
     // By default SQLite turns a read lock into a write lock, which SMB volumes such as Azure Files
     // refuse. "unix-excl" takes the write lock at once, and keeps it until the file is closed.

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "alertmanager/history/history_db_internal.h"
+#include "base/env/files.h"
 #include "base/service/disk/frames.h"
 
 #define JOURNAL_KIND     S("history")
@@ -58,7 +59,7 @@ static bool append(struct history_db *db, str events)
         frames_put_header(&frames, JOURNAL_KIND, 1);
     }
     frames_put(&frames, events);
-    int fd = open(db->journal_path, flags, 0644);
+    int fd = open(db->journal_path, flags, FILE_MODE_PRIVATE);
     bool is_written = fd >= 0 && write(fd, frames.p, frames.n) == (ssize_t)frames.n;
     bool is_closed = fd >= 0 && close(fd) == 0;
     db->journal_bytes = is_written && is_closed ? db->journal_bytes + frames.n : 0;

@@ -3,6 +3,7 @@
 
 #include "alertmanager/dispatch/dispatch_memory.h"
 #include "alertmanager/wiring/am_history.h"
+#include "base/core/path.h"
 #include "base/env/files.h"
 
 // ---- the table ---------------------------------------------------------------------------------
@@ -216,11 +217,22 @@ static void add_store(struct am *am, enum am_store_id id, const struct journal_s
         log_warn(&log, "State that was set aside is not loaded", LOG_STR("files", files));
 }
 
+// Silences and the notification log are as readable as upstream's, with their journals and copies.
+// Alertmanager does not start without them, so a change of its user must not lock it out.
+static bool is_file_public(str path)
+{
+    return str_starts(path_base(path), str_c(AM_STORES[AM_STORE_SILENCES].file)) ||
+           str_starts(path_base(path), str_c(AM_STORES[AM_STORE_NFLOG].file));
+}
+
 bool am_stores_open_required(struct am *am, struct err *err)
 {
     struct journal_report report = {0};
     if (!env_dir_make(am->env, am->opt.storage_path, err))
         return err_wrap(err, "unable to create data directory");
+    am->env->is_file_public = is_file_public;
+    // The history's files are made private even if the history is turned off.
+    env_file_tidy(am->env, arena_printf(&am->mem, "%.*s/history.db", STR(am->opt.storage_path)));
     enum matcher_mode mode = am_matcher_mode(&am->opt);
     am->silences = silences_new(am->env,
                                 &(struct silences_options){

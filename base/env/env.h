@@ -29,6 +29,8 @@ struct env {
     // Configuration reloads so far; after a reload, a rejected OAuth2 token is replaced at once.
     uint32_t reload_count;
     bool limits_file_waits; // see files.h
+    // Whether other users may read a file that is created at this path. NULL: they may read none.
+    bool (*is_file_public)(str path);
     bool has_slices;    // all time slices (slice.h) of one event loop iteration share SLICE_TIME
     mono_ns slices_end; // when this iteration's time slices end; 0: none has begun
 };

@@ -11,9 +11,15 @@
 //
 // Without a result they fail with ERR_TIMEOUT. The other functions here that have no callback are
 // only for start-up and workers.
+//
+// A new file gives no rights to other users, because it may contain alerts. The group may read it,
+// which a Kubernetes volume with fsGroup needs. env.is_file_public makes the exceptions.
 #pragma once
 #include "base/core/utf8.h"
 #include "base/env/work.h"
+
+#define FILE_MODE_PRIVATE 0640
+#define FILE_MODE_PUBLIC  0644
 
 static inline bool env_limit_file_waits(struct env *e, bool is_limited) // returns the former value
 {
@@ -122,7 +128,9 @@ static inline void env_file_remove(struct env *e, str path, file_done_fn *on_don
     e->ops->file_remove(e, path, on_done, owner);
 }
 
-// Removes the temporary files that unfinished replacements of `path` have left. For start-up.
+// Removes the temporary files that unfinished replacements of `path` have left. It also takes away
+// the rights of other users from each file whose path begins with `path`, unless that file is
+// public. A restore from a backup, for example, may have given such rights. For start-up.
 static inline void env_file_tidy(struct env *e, str path)
 {
     e->ops->file_tidy(e, path);

@@ -19,6 +19,11 @@ enum err_code file_error_code(int errnum)
     return errnum == ENOENT ? ERR_NOT_FOUND : errnum == EEXIST ? ERR_EXISTS : ERR_IO;
 }
 
+mode_t file_mode_of(const struct env *env, str path)
+{
+    return env->is_file_public && env->is_file_public(path) ? FILE_MODE_PUBLIC : FILE_MODE_PRIVATE;
+}
+
 void close_p(const int *fd)
 {
     if (*fd >= 0)
@@ -230,7 +235,6 @@ char *file_temporary_path(struct env *env, str path)
 static char *dir_c(str path, str *ret_name)
 {
     str dir;
-    path = str_trim_right(path, '/');
     if (!str_cut_last(path, '/', &dir, ret_name)) {
         dir = S(".");
         *ret_name = path;
@@ -241,12 +245,20 @@ static char *dir_c(str path, str *ret_name)
 bool dir_sync(const char *path)
 {
     str name;
-    defer(char_free_p) char *dir = dir_c(str_c(path), &name);
+    defer(char_free_p) char *dir = dir_c(str_trim_right(str_c(path), '/'), &name);
     defer(close_p) int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return fd >= 0 && fsync(fd) == 0;
 }
 
-void files_tidy(UNUSED struct env *env, str path)
+// A failure is ignored: the file may belong to another user, or the volume may have no modes.
+static void make_private(int dir, const char *name)
+{
+    struct stat st;
+    if (fstatat(dir, name, &st, 0) == 0 && S_ISREG(st.st_mode) && (st.st_mode & S_IRWXO))
+        fchmodat(dir, name, st.st_mode & (S_IRWXU | S_IRWXG), 0);
+}
+
+void files_tidy(struct env *env, str path)
 {
     str name;
     defer(char_free_p) char *dir = dir_c(path, &name);
@@ -254,6 +266,9 @@ void files_tidy(UNUSED struct env *env, str path)
     for (const struct dirent *entry; d && (entry = readdir(d)) != NULL;) {
         if (env_is_temporary(str_c(entry->d_name), name))
             unlinkat(dirfd(d), entry->d_name, 0);
+        else if (str_starts(str_c(entry->d_name), name) &&
+                 file_mode_of(env, path) == FILE_MODE_PRIVATE)
+            make_private(dirfd(d), entry->d_name);
     }
     if (d)
         closedir(d);

@@ -9,7 +9,6 @@
 
 #define APPENDER_PENDING_BYTES_MAX ((size_t)512 << 20) // unwritten bytes; more is ERR_LIMIT
 #define GLOB_MATCHES_MAX           100000
-#define FILE_MODE                  0644
 #define DIR_MODE                   0777 // before umask, as upstream
 
 bool files_read(struct env *env, str path, size_t bytes_max, struct buf *out, struct err *err);
@@ -40,6 +39,7 @@ void appender_close(struct appender *a, file_done_fn *fn, void *owner);
 struct stat;
 
 uint64_t file_id_of(const struct stat *st);
+mode_t file_mode_of(const struct env *env, str path); // for a new file
 enum err_code file_error_code(int errnum);
 // Returns a name for a temporary file next to `path`, on the heap. files_tidy removes files with
 // such names.

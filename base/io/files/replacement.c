@@ -15,6 +15,7 @@ struct replacement {
     struct env_uv *env;
     struct list link;
     char *path, *temporary;
+    mode_t mode;
     int fd; // the temporary file; -1: not open yet
     uint64_t written_bytes;
     size_t unsynced_bytes;
@@ -32,7 +33,7 @@ struct replacement {
 static bool write_piece(struct replacement *r)
 {
     if (r->fd < 0)
-        r->fd = open(r->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, FILE_MODE);
+        r->fd = open(r->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, r->mode);
     if (r->fd < 0)
         return err_os(&r->err, file_error_code(errno), errno, "open %s", r->temporary);
     if (!file_write_all(r->fd, buf_str(&r->piece)))
@@ -125,6 +126,7 @@ static struct replacement *replacement_new(struct env *env, str path, str tempor
     r->env = env_uv_of(env);
     r->path = mem_dup(path);
     r->temporary = file_temporary_path(env, temporary_of);
+    r->mode = file_mode_of(env, path);
     r->fd = -1;
     return r;
 }

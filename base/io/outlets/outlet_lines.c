@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/core/alloc.h"
+#include "base/env/files.h"
 #include "base/io/outlets/outlets.h"
 
 #define LOOK_MS 100 // how often a blocked write checks whether the outlet was closed
@@ -47,7 +48,7 @@ static bool follow_path(struct lines *l)
         close(l->fd);
     }
     l->is_torn = false;
-    l->fd = open(l->path, O_WRONLY | O_APPEND | O_CREAT | O_NONBLOCK | O_CLOEXEC, FILE_MODE);
+    l->fd = open(l->path, O_WRONLY | O_APPEND | O_CREAT | O_NONBLOCK | O_CLOEXEC, FILE_MODE_PUBLIC);
     return l->fd >= 0;
 }
 
