@@ -157,13 +157,25 @@ bool bind_headers(struct yaml_binder *b, const struct yaml_node *node, void *to)
     return true;
 }
 
+static struct str_list masked_list(const struct str_list *list, struct arena *mem)
+{
+    str *items = arena_array(mem, str, list->count);
+    for (size_t i = 0; i < list->count; i++)
+        items[i] = S(YAML_SECRET_TEXT);
+    return (struct str_list){items, list->count};
+}
+
 void print_headers(struct yaml_printer *p, const void *from)
 {
     const struct headers_conf *headers = from;
     yaml_put_map_begin(p);
     for (size_t i = 0; i < headers->count; i++) {
-        put_name(p, headers->items[i].name);
-        yaml_put_struct(p, &HEADER_YAML, &headers->items[i]);
+        defer(arena_done) struct arena mem = {0};
+        struct header_conf shown = headers->items[i];
+        if (yaml_is_credential_key(shown.name))
+            shown.values = masked_list(&shown.values, &mem);
+        put_name(p, shown.name);
+        yaml_put_struct(p, &HEADER_YAML, &shown);
     }
     yaml_put_map_end(p);
 }

@@ -86,7 +86,7 @@ static const struct yaml_struct FALLBACK_YAML = {.type_name = "config.Fallback",
 static const struct yaml_field RECEIVER_FIELDS[] = {
     // The fields are printed in this order.
     YAML_FIELD(struct config_receiver, name, "name", YAML_T_STR),
-    YAML_FIELD(struct config_receiver, labels, "labels", YAML_T_STR_MAP, OMIT),
+    YAML_FIELD(struct config_receiver, labels, "labels", YAML_T_STR_MAP, .is_labels = true, OMIT),
     YAML_FIELD(struct config_receiver, fallback, "fallback", YAML_T_PTR, .sub = &FALLBACK_YAML,
                OMIT),
     [OWN_FIELD_COUNT + RECEIVER_KIND_COUNT] = {0}, RECEIVER_KINDS(KIND_FIELD)};

@@ -58,8 +58,10 @@ static void enter_member(struct descent *d, const struct yaml_member *m)
     buf_put(&d->key, d->key.n ? S(".") : S(""));
     buf_put(&d->key, yaml_shown_key(m->key, d->key.mem));
     d->member = m;
-    if (!d->type)
+    if (!d->type) { // the user chooses the keys here, as in a payload
+        d->is_secret |= !d->is_in_routing && yaml_is_credential_key(m->key->text);
         return;
+    }
     const struct yaml_field *f = yaml_struct_field(d->type, m->key->text);
     d->is_secret = !f || (!d->is_in_routing && may_be_secret(f)); // "pasword" is a secret too
     d->type = f ? f->sub : NULL;

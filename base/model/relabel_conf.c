@@ -209,7 +209,7 @@ static const struct yaml_field FIELDS[] = {
     YAML_FIELD(struct relabel_conf, replacement, "replacement", YAML_T_CUSTOM, .bind = bind_text,
                .print = print_text, .is_empty = text_is_absent, OMIT),
     YAML_FIELD(struct relabel_conf, match, "match", YAML_T_STR, OMIT),
-    YAML_FIELD(struct relabel_conf, labels, "labels", YAML_T_STR_MAP, OMIT),
+    YAML_FIELD(struct relabel_conf, labels, "labels", YAML_T_STR_MAP, .is_labels = true, OMIT),
     {0},
 };
 

@@ -75,7 +75,7 @@ bool bind_value_map(struct yaml_binder *b, const struct yaml_node *node, void *t
 
 void print_value_map(struct yaml_printer *p, const void *from)
 {
-    yaml_put_node(p, *(const struct yaml_node *const *)from);
+    yaml_put_masked_node(p, *(const struct yaml_node *const *)from);
 }
 
 bool value_map_is_empty(const void *from)

@@ -99,7 +99,8 @@ struct yaml_field {
 
     // For printing back.
     bool is_omitted_when_empty;
-    bool is_flow; // [a, b] instead of lines
+    bool is_flow;   // [a, b] instead of lines
+    bool is_labels; // for STR_MAP: the keys are label names, so no value is masked
     // For CUSTOM or STR; writes exactly one value.
     void (*print)(struct yaml_printer *, const void *from);
     // For CUSTOM; by default a value is empty if all its bytes are zero.

@@ -114,7 +114,7 @@ static int compare_pairs(const void *a, const void *b)
                             ((const struct yaml_str_pair *)b)->key);
 }
 
-void yaml_put_str_map(struct yaml_printer *p, const struct yaml_str_map *map)
+static void put_str_map(struct yaml_printer *p, const struct yaml_str_map *map, bool is_masked)
 {
     struct yaml_str_pair *sorted = mem_array(struct yaml_str_pair, MAX(map->count, 1));
     if (map->count) {
@@ -124,10 +124,16 @@ void yaml_put_str_map(struct yaml_printer *p, const struct yaml_str_map *map)
     yaml_put_map_begin(p);
     for (size_t i = 0; i < map->count; i++) {
         yaml_put_str(p, sorted[i].key);
-        yaml_put_str(p, sorted[i].value);
+        bool is_secret = is_masked && sorted[i].value.n && yaml_is_credential_key(sorted[i].key);
+        yaml_put_str(p, is_secret ? S(YAML_SECRET_TEXT) : sorted[i].value);
     }
     yaml_put_map_end(p);
     mem_free(sorted);
+}
+
+void yaml_put_str_map(struct yaml_printer *p, const struct yaml_str_map *map)
+{
+    put_str_map(p, map, false);
 }
 
 void yaml_put_strs(struct yaml_printer *p, const struct str_list *list)
@@ -146,7 +152,11 @@ static int compare_members(const void *a, const void *b)
     return yaml_key_compare((*x)->key->text, (*y)->key->text);
 }
 
-static void put_mapping(struct yaml_printer *p, const struct yaml_node *node)
+enum masking { MASK_NOTHING, MASK_BY_KEY, MASK_ALL };
+
+static void put_node(struct yaml_printer *p, const struct yaml_node *node, enum masking masking);
+
+static void put_mapping(struct yaml_printer *p, const struct yaml_node *node, enum masking masking)
 {
     const struct yaml_member **sorted = mem_array(const struct yaml_member *, MAX(node->count, 1));
     yaml_each (i, node)
@@ -156,20 +166,23 @@ static void put_mapping(struct yaml_printer *p, const struct yaml_node *node)
     yaml_put_map_begin(p);
     yaml_each (i, node) {
         yaml_put_node(p, sorted[i]->key);
-        yaml_put_node(p, sorted[i]->value);
+        bool is_secret = masking == MASK_BY_KEY && yaml_is_credential_key(sorted[i]->key->text);
+        put_node(p, sorted[i]->value, is_secret ? MASK_ALL : masking);
     }
     yaml_put_map_end(p);
     mem_free(sorted);
 }
 
-void yaml_put_node(struct yaml_printer *p, const struct yaml_node *node)
+static void put_node(struct yaml_printer *p, const struct yaml_node *node, enum masking masking)
 {
     switch (node ? node->kind : YAML_NULL) {
     case YAML_NULL:
         yaml_put_null(p);
         return;
     case YAML_SCALAR:
-        if (str_eq(yaml_short_tag(node), S("!!str")))
+        if (masking == MASK_ALL && node->text.n)
+            yaml_put_secret(p, node->text);
+        else if (str_eq(yaml_short_tag(node), S("!!str")))
             yaml_put_str(p, node->text);
         else
             yaml_put_plain(p, node->text);
@@ -177,13 +190,24 @@ void yaml_put_node(struct yaml_printer *p, const struct yaml_node *node)
     case YAML_SEQUENCE:
         yaml_put_seq_begin(p);
         yaml_each (i, node)
-            yaml_put_node(p, node->items[i]);
+            put_node(p, node->items[i], masking);
         yaml_put_seq_end(p);
         return;
     case YAML_MAPPING:
-        put_mapping(p, node);
+        put_mapping(p, node, masking);
         return;
     }
+}
+
+void yaml_put_node(struct yaml_printer *p, const struct yaml_node *node)
+{
+    put_node(p, node, MASK_NOTHING);
+}
+
+void yaml_put_masked_node(struct yaml_printer *p, const struct yaml_node *node)
+{
+    bool is_secret_text = node && node->kind == YAML_SCALAR && yaml_has_credential(node);
+    put_node(p, node, is_secret_text ? MASK_ALL : MASK_BY_KEY);
 }
 
 // ---- structs -------------------------------------------------------------------------------
@@ -283,7 +307,7 @@ static void put_field(struct yaml_printer *p, const struct yaml_field *f, const 
         yaml_put_strs(p, from);
         return;
     case YAML_T_STR_MAP:
-        yaml_put_str_map(p, from);
+        put_str_map(p, from, !f->is_labels);
         return;
     case YAML_T_STRUCT:
         yaml_put_struct(p, f->sub, from);
@@ -302,7 +326,7 @@ static void put_field(struct yaml_printer *p, const struct yaml_field *f, const 
         f->print(p, from);
         return;
     case YAML_T_NODE:
-        yaml_put_node(p, *(const struct yaml_node *const *)from);
+        yaml_put_masked_node(p, *(const struct yaml_node *const *)from);
         return;
     }
 }

@@ -8,7 +8,8 @@
 
 #define YAML_SECRET_TEXT "<secret>"
 
-// Appends the whole document, final newline included.
+// Appends the whole document, final newline included. Users choose the keys of a STR_MAP or NODE,
+// so those are masked by their names (yaml_is_credential_key), except in a field with is_labels.
 void yaml_print(struct buf *out, const struct yaml_struct *type, const void *from);
 
 // ---- for the print functions of custom fields, and for printing without a table -----------------
@@ -35,6 +36,8 @@ void yaml_put_secret(struct yaml_printer *p, str s); // <secret>; null when empt
 void yaml_put_strs(struct yaml_printer *p, const struct str_list *list);
 void yaml_put_str_map(struct yaml_printer *p, const struct yaml_str_map *map);
 void yaml_put_node(struct yaml_printer *p, const struct yaml_node *node); // sorts mapping keys
+// Like yaml_put_node, with <secret> for each value under a key that is named like a credential.
+void yaml_put_masked_node(struct yaml_printer *p, const struct yaml_node *node);
 void yaml_put_struct(struct yaml_printer *p, const struct yaml_struct *type, const void *from);
 
 // An empty container is written [] or {}.

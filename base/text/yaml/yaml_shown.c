@@ -17,11 +17,52 @@ static str name_of(str text)
     return str_slice(text, 0, n);
 }
 
+bool yaml_is_credential_key(str name)
+{
+    return is_secret_name(name) || str_ends(name, S("url")) || str_contains(name, S("header")) ||
+           str_eq_nocase(name, S("credentials")) || str_eq_nocase(name, S("cookie")) ||
+           str_eq(name, S("sigv4"));
+}
+
 static bool names_credential(str text)
 {
-    str name = name_of(text);
-    return is_secret_name(name) || str_ends(name, S("url")) || str_contains(name, S("header")) ||
-           str_eq(name, S("credentials")) || str_eq(name, S("sigv4"));
+    return yaml_is_credential_key(name_of(text));
+}
+
+// For a document that is given as one string, such as '{"token": "abc"}'.
+static bool has_credential_key(str text)
+{
+    for (str before; str_cut(text, ':', &before, &text);) {
+        before = str_trim_right(str_trim_right(str_trim(before), '"'), '\'');
+        size_t start = before.n;
+        while (start > 0 && !strchr(" \t\n{,'\"", before.p[start - 1]))
+            start--;
+        if (yaml_is_credential_key(str_skip(before, start)))
+            return true;
+    }
+    return false;
+}
+
+static bool contains_credential_key(const struct yaml_node *node)
+{
+    for (size_t i = 0; node->kind == YAML_SEQUENCE && i < node->count; i++) {
+        if (contains_credential_key(node->items[i]))
+            return true;
+    }
+    for (size_t i = 0; node->kind == YAML_MAPPING && i < node->count; i++) {
+        const struct yaml_member *m = &node->members[i];
+        if (yaml_is_credential_key(m->key->text) || contains_credential_key(m->value))
+            return true;
+    }
+    return false;
+}
+
+bool yaml_has_credential(const struct yaml_node *node)
+{
+    if (!node)
+        return false;
+    return node->kind == YAML_SCALAR ? has_credential_key(node->text)
+                                     : contains_credential_key(node);
 }
 
 static bool is_under_credential(const struct yaml_node *node)
