@@ -244,6 +244,7 @@ static void send(struct notify_attempt *a, str url, str body, const char *failur
                      .url = url,
                      .body = body,
                      .timeout = {"pagerduty", conf->base.timeout},
+                     .has_key_in_body = true,
                      .is_url_shown = true,
                      .prefix = str_c(failure),
                      .on_no_response = on_no_response,

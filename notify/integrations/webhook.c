@@ -425,6 +425,7 @@ static void webhook_begin(struct notify_attempt *a)
                      .body = buf_str(&a->body),
                      .long_body = long_body,
                      .timeout = {"webhook", conf->base.timeout},
+                     .has_key_in_body = yaml_has_credential(conf->payload),
                      .needs_body = conf->response != NULL,
                  },
                  conf->response ? judge_body : attempt_judge_plain);

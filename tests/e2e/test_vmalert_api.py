@@ -95,7 +95,7 @@ class Api(unittest.TestCase):
         rules = self.rules()
         error = rules["alerts", "Refused"]["lastError"]
         self.assertTrue(error.startswith("unexpected response code 422 for http://"), error)
-        self.assertIn("authKey=secret", error)
+        self.assertIn("&<secret>", error)
         self.assertTrue(rules["records", "refused"]["lastError"].startswith(
             'failed to execute query "refused": unexpected response code 422 for http://'))
         noted = rules["alerts", "Noted"]

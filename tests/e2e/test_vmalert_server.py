@@ -314,7 +314,7 @@ class Push(Case):
         self.assertEqual((headers["X-Tenant"], headers["Content-Type"]), ("7", "text/plain"))
         self.assertIn('vm_app_uptime_seconds{job="v"} ', body)
         self.assertIn('flag{job="v",name="rule", value=', body)
-        self.assertGreaterEqual(v.metric("metrics_push_total", url=f"http://u:xxxxx@{target.address}/push"), 2)
+        self.assertGreaterEqual(v.metric("metrics_push_total", url=f"http://u:xxxxx@{target.address}/<secret>"), 2)
         del target.texts["/push"]
         wait_for("an error", lambda: v.metric("metrics_push_errors_total") >= 1, alive=[v])
         v.stop()

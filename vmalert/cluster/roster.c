@@ -28,6 +28,7 @@ struct http_call *roster_request(const struct peer *p, struct http_request reque
     request.conf = p->roster->opt.conf;
     request.requester = owner;
     request.no_redirects = true;
+    request.hidden_url = p->url;
     return env_http(p->roster->env, &request, on_done, owner);
 }
 
@@ -191,7 +192,7 @@ static bool peer_add(struct roster *r, const struct roster_search *search, str u
         return err_set(err, ERR_LIMIT, "more than %d addresses of members", ROSTER_PEERS_MAX);
     struct peer *p = r->peers[r->count++] = mem_new(struct peer);
     struct buf shown = {.mem = &p->mem};
-    buf_put_shown_url(&shown, url);
+    buf_put_hidden_url(&shown, url, url);
     p->roster = r;
     p->search = search;
     p->url = arena_str(&p->mem, url);

@@ -78,7 +78,12 @@ void buf_put_datasource_curl(struct buf *b, const struct http_datasource_options
     bool has_own = http_header_find(headers, count, S("Authorization")).n > 0;
     if (opt->conf && opt->conf->auth != HTTPCONF_NO_AUTH && !has_own)
         headers[count++] = (struct http_header){S("Authorization"), S(SECRETS_MASK)};
-    buf_put_curl(b, takes->method, takes->url, headers, count, opt->show_url);
+    defer(buf_done) struct buf url = {0};
+    if (opt->show_url)
+        buf_put(&url, takes->url);
+    else
+        buf_put_hidden_url(&url, takes->url, opt->url);
+    buf_put_curl(b, takes->method, buf_str(&url), headers, count, opt->show_url);
     if (takes->form.n) {
         buf_put(b, S(" --data-raw "));
         put_shell_quoted(b, takes->form);

@@ -59,7 +59,7 @@ static bool target_init(struct datasource_target *t, const struct http_datasourc
     t->opt.url = arena_str(mem, opt->url);
     if (opt->url.n == 0)
         return err_set(err, ERR_INVALID, "url cannot be empty");
-    if (!url_parse(t->opt.url, mem, &t->base, err) ||
+    if (!url_parse_hidden(t->opt.url, mem, &t->base, err) ||
         (opt->has_tenants && !tenant_check_path(t->base.path, S("/select/"), err)))
         return false;
     struct http_header *headers = arena_array(mem, struct http_header, opt->header_count + 1);
@@ -220,7 +220,13 @@ static void put_url(struct buf *b, const struct query *q)
     if (q->datasource->target.opt.show_url)
         buf_put(b, q->request.url);
     else
-        buf_put_shown_url(b, q->request.url);
+        buf_put_hidden_url(b, q->request.url, q->datasource->target.opt.url);
+}
+
+static str hidden_url_of(const struct query *q)
+{
+    const struct http_datasource_options *opt = &q->datasource->target.opt;
+    return opt->show_url ? S("") : opt->url;
 }
 
 // Masks secrets in an error from a response with status 200. The HTTP client masks all other
@@ -229,6 +235,7 @@ static void mask_problem(struct query *q)
 {
     struct secrets secrets = {.items.mem = &q->mem};
     secrets_add_credentials(&secrets, q->request.url);
+    secrets_add_hidden_url(&secrets, hidden_url_of(q));
     secrets_add_httpconf(&secrets, q->datasource->target.opt.conf, NULL, NULL);
     for (size_t i = 0; i < q->request.header_count; i++)
         secrets_add_header(&secrets, q->request.headers[i].name, q->request.headers[i].value);
@@ -332,6 +339,7 @@ static void query_send(struct query *q)
     struct http_request request = {
         .method = q->request.method,
         .url = q->request.url,
+        .hidden_url = hidden_url_of(q),
         .headers = q->request.headers,
         .header_count = count,
         .body = q->request.form,

@@ -167,7 +167,7 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
         F("notifier.sendTimeout", FLAG_STRS, notifier_send_timeout, NULL,
           "Timeout of requests to the corresponding -notifier.url; default 10s"),
         F("notifier.showURL", FLAG_BOOL, notifier_show_url, "false",
-          "Whether to show passwords of -notifier.url"),
+          "Whether to show -notifier.url in logs, metrics and the web UI"),
         F("notifier.suppressDuplicateTargetErrors", FLAG_BOOL,
           notifier_suppress_duplicate_target_errors, "false",
           "Disable the log line about an Alertmanager that discovery finds twice"),

@@ -5,6 +5,7 @@
 #include "base/env/files.h"
 #include "base/env/http_client.h"
 #include "base/text/unicode.h"
+#include "base/text/web/shown_url.h"
 
 static bool is_file(str source)
 {
@@ -18,8 +19,12 @@ static bool is_reference(str source)
 
 static void complain(const struct password *p, const struct err *why)
 {
-    defer(buf_done) struct buf quoted = {0};
-    buf_put_quoted(&quoted, p->source);
+    defer(buf_done) struct buf shown = {0}, quoted = {0};
+    if (is_file(p->source))
+        buf_put(&shown, p->source);
+    else
+        buf_put_hidden_url(&shown, p->source, p->source);
+    buf_put_quoted(&quoted, buf_str(&shown));
     log_printf(&p->env->log, LOG_ERROR, LOG_WHERE,
                "flagutil: fall back to the previous password for -%s, which cannot be refreshed "
                "from %.*s: %.*s",

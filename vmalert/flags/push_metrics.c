@@ -91,7 +91,7 @@ static struct metric_family *family(struct metrics *m, enum metric_kind kind, co
 static void init_target(struct push_metrics *p, struct push_target *t, str url, struct metrics *m)
 {
     struct buf shown = {0};
-    buf_put_shown_url(&shown, url);
+    buf_put_hidden_url_at(&shown, url, url, (size_t)(t - p->targets));
     *t = (struct push_target){.owner = p, .url = url, .shown = arena_str(&p->mem, buf_str(&shown))};
     buf_done(&shown);
     t->pushes =
@@ -117,7 +117,7 @@ static bool check(const struct push_flags *f, struct err *err)
     bool ok =
         f->interval > 0 || err_set(err, ERR_INVALID, "-pushmetrics.interval must be positive");
     for (size_t i = 0; i < f->urls.count && ok; i++)
-        ok = url_parse(f->urls.items[i], &mem, &url, err) &&
+        ok = url_parse_hidden(f->urls.items[i], &mem, &url, err) &&
              (str_eq(url.scheme, S("http")) || str_eq(url.scheme, S("https")) ||
               err_set(err, ERR_INVALID, "unsupported scheme \"%.*s\"; expecting http or https",
                       STR(url.scheme)));
@@ -255,6 +255,7 @@ static void push(struct push_metrics *p, dur_ns timeout)
             continue;
         struct http_request request = {.method = S("GET"), // upstream also sends a GET with a body
                                        .url = t->url,
+                                       .hidden_url = t->url,
                                        .headers = p->headers,
                                        .header_count = p->header_count,
                                        .body = buf_str(&body),

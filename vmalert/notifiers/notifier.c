@@ -79,12 +79,14 @@ struct notifier *notifier_new(const struct notifier_options *opt, bool show_url,
     n->refs = 1;
     copy_options(n, opt);
     n->url = n->opt.url;
-    if (!url_parse(n->url, &n->mem, &url, err)) {
+    if (!url_parse_hidden(n->url, &n->mem, &url, err)) {
         notifier_unref(n);
         return NULL;
     }
     if (show_url)
         buf_put(&shown, n->url);
+    else if (opt->hidden_url.n)
+        buf_put_hidden_url_at(&shown, n->url, opt->hidden_url, opt->flag_index);
     else
         buf_put_shown_url(&shown, n->url);
     n->shown = arena_str(&n->mem, buf_str(&shown));

@@ -22,6 +22,9 @@ struct notifier_options {
     size_t header_count;
     const struct httpconf *conf;
     const struct relabel *relabel; // applied to alerts after the global relabeling, or NULL
+    // The -notifier.url that `url` was made from, and its index. Empty if no flag hides the URL.
+    str hidden_url;
+    size_t flag_index;
 
     // The remaining members describe a target of -notifier.config, and are zero for one from a
     // flag.
@@ -51,7 +54,7 @@ struct notifier_shedding {
 struct notifier {
     uint32_t refs;
     str url;   // the request URL; empty for -notifier.blackhole
-    str shown; // the URL with its password masked, unless -notifier.showURL
+    str shown; // the URL without its secrets, unless -notifier.showURL
     struct notifier_options opt;
     struct notifier_stats stats;
     struct notifier_queue *queue; // NULL unless the notifier is in a struct notifiers

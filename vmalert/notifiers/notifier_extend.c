@@ -182,6 +182,7 @@ void extension_post(struct extension *x)
     const struct http_request request = {
         .method = S("POST"),
         .url = n->url,
+        .hidden_url = n->opt.hidden_url,
         .headers = headers,
         .header_count = count,
         .body = buf_str(&body),

@@ -77,6 +77,7 @@ static void attempt_start(struct notifier_probe *p, struct notifier *to,
     const struct http_request request = {
         .method = S("POST"),
         .url = to->url,
+        .hidden_url = to->opt.hidden_url,
         .headers = headers,
         .header_count = header_count,
         .body = S("[]"),

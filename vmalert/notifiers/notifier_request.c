@@ -113,6 +113,7 @@ void notifier_request_start(struct notifier_request *r, void (*on_done)(struct n
     const struct http_request request = {
         .method = S("POST"),
         .url = r->notifier->url,
+        .hidden_url = r->notifier->opt.hidden_url,
         .headers = headers,
         .header_count = count,
         .body = buf_str(&body),

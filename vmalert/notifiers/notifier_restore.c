@@ -367,6 +367,7 @@ static void begin_read(struct reader *r)
     const struct http_request request = {
         .method = S("GET"),
         .url = n->url,
+        .hidden_url = n->opt.hidden_url,
         .headers = headers,
         .header_count = count,
         .timeout = n->opt.timeout > 0 ? n->opt.timeout : r->asker->interval,

@@ -43,7 +43,8 @@ static bool add_search(struct vmalert *v, struct notifier_search_options *option
 static bool add_url(struct vmalert *v, size_t i, struct err *err)
 {
     const struct vmalert_options *o = v->opt;
-    struct notifier_options options = {.url = o->notifier_url.items[i]};
+    struct notifier_options options = {.url = o->notifier_url.items[i], .flag_index = i};
+    options.hidden_url = o->notifier_show_url ? S("") : options.url;
     struct sd_url url;
     if (!read_options(v, i, &options, err))
         return false;
@@ -59,7 +60,7 @@ static bool add_url(struct vmalert *v, size_t i, struct err *err)
     }
     if (!notifiers_add(v->notifiers, &options, o->notifier_show_url, err)) {
         defer(buf_done) struct buf shown = {0};
-        buf_put_shown_url(&shown, options.url);
+        buf_put_hidden_url(&shown, options.url, options.url);
         return err_wrap(err,
                         "failed to create notifier from flag values: invalid notifier.url "
                         "\"%.*s\"",

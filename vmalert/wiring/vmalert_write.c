@@ -46,12 +46,12 @@ static bool pair_flags(struct vmalert *v, size_t index, size_t count, struct vma
 
 // Builds <url>/api/v1/write without a doubled slash. With -clusterMode it uses the multitenant
 // endpoint, where each series' labels name its tenant.
-static bool take_url(struct write_target *t, const struct vmalert_options *o, struct arena *mem,
-                     struct url *ret, struct err *err)
+static bool take_url(struct write_target *t, const struct vmalert_options *o, size_t index,
+                     struct arena *mem, struct url *ret, struct err *err)
 {
     struct buf text = {.mem = mem}, shown = {.mem = mem};
     struct url url;
-    if (!url_parse(o->remote_write_url, mem, &url, err))
+    if (!url_parse_hidden(o->remote_write_url, mem, &url, err))
         return err_wrap(err, "invalid -remoteWrite.url");
     if (!o->remote_write_disable_path_append) {
         if (o->cluster_mode && !tenant_check_path(url.path, S("/insert/"), err))
@@ -64,7 +64,13 @@ static bool take_url(struct write_target *t, const struct vmalert_options *o, st
     buf_put_shown_url(&shown, buf_str(&text));
     t->id = xxh64(buf_str(&shown));
     t->opt.url = buf_str(&text);
-    t->opt.shown_url = buf_str(o->remote_write_show_url ? &text : &shown);
+    t->opt.shown_url = t->opt.url;
+    if (!o->remote_write_show_url) {
+        struct buf hidden = {.mem = mem};
+        buf_put_hidden_url_at(&hidden, t->opt.url, o->remote_write_url, index);
+        t->opt.shown_url = buf_str(&hidden);
+        t->opt.hidden_url = o->remote_write_url;
+    }
     *ret = url;
     return true;
 }
@@ -110,7 +116,7 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
     };
     struct url url;
     t->backlog_max = t->opt.queue_max / 2;
-    if (!take_url(t, o, &v->mem, &url, err) || !take_directory(v, t, o, err) ||
+    if (!take_url(t, o, number - 1, &v->mem, &url, err) || !take_directory(v, t, o, err) ||
         !vmalert_read_client(v, o->remote_write_headers, &o->remote_write_auth, "remoteWrite",
                              &t->opt.headers, &t->opt.header_count, &t->opt.conf, err))
         return false;
@@ -137,7 +143,8 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
 
 // Warns about disk queues that belong to no target. They are not removed, because a URL may just
 // have been mistyped.
-static void warn_of_strays(struct vmalert *v)
+// Makes the files of all queues private, and warns of each queue that no target uses.
+static void visit_queues(struct vmalert *v)
 {
     defer(arena_done) struct arena mem = {0};
     str directory = str_trim_right(v->opt->remote_write_tmp_data_path, '/'), *paths;
@@ -148,6 +155,7 @@ static void warn_of_strays(struct vmalert *v)
     for (size_t i = 0; i < count; i++) {
         str name = path_base(paths[i]);
         bool is_used = false;
+        env_file_tidy(v->env, arena_printf(&mem, "%.*s/", STR(paths[i])));
         for (size_t j = 0; j < v->write.count; j++)
             is_used |= str_ends(v->write.items[j].opt.directory, name);
         if (!is_used)
@@ -230,7 +238,7 @@ bool vmalert_write_init(struct vmalert *v, struct err *err)
     if (v->write.count > 0 && v->opt->remote_write_blackhole)
         return err_set(err, ERR_INVALID,
                        "-remoteWrite.blackhole and -remoteWrite.url exclude each other");
-    warn_of_strays(v);
+    visit_queues(v);
     if (v->write.count == 1 &&
         datasources_set_write_url(&v->datasources.query, v->write.items[0].opt.url,
                                   (struct recording_target){has_recordings, v}))

@@ -44,6 +44,7 @@ struct remote_write;
 struct remote_write_options {
     str url; // the full URL, including the path
     str shown_url;
+    str hidden_url;              // as in struct http_request
     size_t queue_max, batch_max; // in series; each idle sender adds one batch to queue_max
     uint32_t concurrency;
     dur_ns flush_interval, send_timeout, retry_min_interval, retry_max_time;

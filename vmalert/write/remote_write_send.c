@@ -479,6 +479,7 @@ static void post(struct sender *s, enum batch_encoding encoding, str body, bool 
     struct http_request request = {
         .method = S("POST"),
         .url = w->opt.url,
+        .hidden_url = w->opt.hidden_url,
         .headers = headers,
         .header_count = count,
         .body = body,

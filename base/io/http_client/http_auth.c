@@ -165,6 +165,7 @@ static enum auth_status fetch_secret(struct http_call *call, str url, const char
     if (!f->call) {
         f->conf = (struct httpconf){.dialect = HTTPCONF_VM, .proxy = {.from_environment = true}};
         struct http_request request = {.url = url,
+                                       .hidden_url = url,
                                        .timeout = HTTP_FETCH_TIMEOUT,
                                        .response_bytes_max = HTTP_TOKEN_BYTES_MAX,
                                        .conf = &f->conf};
@@ -225,8 +226,12 @@ static const char *reading(struct http_call *call, const char *prometheus, const
 {
     if (call->conf->dialect == HTTPCONF_PROMETHEUS)
         return prometheus;
-    str source = path_is_url(secret->file) ? shown_target(secret->file, &call->mem) : secret->file;
-    return arena_printf(&call->mem, "cannot read %s=\"%.*s\"", vm, STR(source)).p;
+    struct buf source = {.mem = &call->mem};
+    if (path_is_url(secret->file))
+        buf_put_hidden_url(&source, secret->file, secret->file);
+    else
+        buf_put(&source, secret->file);
+    return arena_printf(&call->mem, "cannot read %s=\"%.*s\"", vm, STR(buf_str(&source))).p;
 }
 
 static enum auth_status basic_header(struct http_call *call, str *ret)

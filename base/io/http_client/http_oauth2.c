@@ -10,6 +10,7 @@
 #include "base/io/http_client/http_client_internal.h"
 #include "base/text/json/json.h"
 #include "base/text/unicode.h"
+#include "base/text/web/shown_url.h"
 #include "base/text/web/url.h"
 
 #define JWT_GRANT          S("urn:ietf:params:oauth:grant-type:jwt-bearer")
@@ -197,17 +198,21 @@ static void token_failed(struct auth_fetch *f)
     auth_fetch_fail(f, f->dialect == HTTPCONF_VM ? TOKEN_ERROR_TTL_VM : 0);
 }
 
+// vmalert hides the flags with a token's URL. Alertmanager shows token_url on its status page.
+static str hidden_url_of(const struct auth_fetch *f)
+{
+    return f->dialect == HTTPCONF_VM ? f->url : S("");
+}
+
 static void on_token(void *owner, const struct http_response *response, const struct err *err)
 {
     struct auth_fetch *f = owner;
     struct token_response token = {0};
     str reason = arena_str(&f->mem, take(&f->call)->response.reason);
     if (!response) {
-        struct url url;
         struct buf shown = {0};
         f->err = *err;
-        if (url_parse(f->url, &f->mem, &url, NULL))
-            buf_put_url_redacted(&shown, &url);
+        buf_put_hidden_url(&shown, f->url, hidden_url_of(f));
         err_wrap(&f->err, "Post \"%.*s\"", STR(buf_str(&shown)));
         buf_done(&shown);
         token_failed(f);
@@ -276,6 +281,7 @@ static void token_request(struct auth_fetch *f)
     struct http_request request = {
         .method = S("POST"),
         .url = f->url,
+        .hidden_url = hidden_url_of(f),
         .headers = headers,
         .header_count = count,
         .body = buf_str(&body),
@@ -399,7 +405,7 @@ bool oauth2_take_rejection(struct http_call *call)
 {
     struct call_credentials *c = &call->credentials;
     int status = call->response.status;
-    if (c->token.n == 0 || call->redirects.is_off_host || (status != 401 && status != 403))
+    if (c->token.n == 0 || call->redirects.is_anonymous || (status != 401 && status != 403))
         return false;
     struct auth_fetch *f = auth_fetch_get(call->client->auth, c->token_key);
     bool is_current = str_eq(c->token, buf_str(&f->value));

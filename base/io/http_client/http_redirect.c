@@ -2,6 +2,7 @@
 #include "base/io/http_client/http_redirect.h"
 
 #include "base/io/http_client/http_client_internal.h"
+#include "base/text/web/secrets.h"
 
 #define APPS_SCRIPT_RESULT_HOST S("script.googleusercontent.com")
 #define LOSES_BODY              "turn the request into a GET without a body"
@@ -47,6 +48,21 @@ static bool leaves_host(const struct http_call *call, const struct http_url *to)
     return call->redirects.is_off_host || !str_eq_nocase(to->host, call->redirects.first_host);
 }
 
+static bool leaves_https(const struct http_call *call, const struct http_url *to)
+{
+    return call->request.url.is_https && !to->is_https;
+}
+
+// Returns true if the new URL has a password, or a parameter such as "token" from the current URL.
+// A server often copies the query into its Location.
+static bool repeats_credentials(struct http_call *call, const struct http_url *to)
+{
+    struct secrets secrets = {.items.mem = &call->mem};
+    secrets_add_credentials(&secrets, str_c(call->request.url.text));
+    str target = str_c(to->target);
+    return to->authorization.n || secrets_mask(&secrets, target).p != target.p;
+}
+
 // ---- the decision ------------------------------------------------------------------------------
 
 enum redirect_step {
@@ -57,6 +73,7 @@ enum redirect_step {
     STEP_LOSES_BODY,
     STEP_LOSES_QUERY,
     STEP_LEAKS_BODY,
+    STEP_LEAKS_BODY_TO_HTTP,
 };
 
 static str path_of(const struct http_url *url)
@@ -89,14 +106,26 @@ static enum redirect_step choose_step_to_result(const struct http_call *call,
     return STEP_PROBE;
 }
 
+static enum redirect_step choose_step_to_repeat(const struct http_call *call,
+                                                const struct http_url *to)
+{
+    const struct call_request *r = &call->request;
+    if (!http_request_has_body(r))
+        return STEP_REPEAT;
+    if (r->is_body_secret && leaves_host(call, to))
+        return STEP_LEAKS_BODY;
+    if ((r->is_body_secret || r->has_key_in_body) && leaves_https(call, to))
+        return STEP_LEAKS_BODY_TO_HTTP;
+    return STEP_REPEAT;
+}
+
 static enum redirect_step choose_step(const struct http_call *call, const struct http_url *to)
 {
     const struct call_request *r = &call->request;
     enum http_redirect_policy policy = call->redirects.policy;
     int status = call->response.status;
     bool has_body = http_request_has_body(r);
-    bool leaks_body = r->is_body_secret && has_body && leaves_host(call, to);
-    enum redirect_step repeat = leaks_body ? STEP_LEAKS_BODY : STEP_REPEAT;
+    enum redirect_step repeat = choose_step_to_repeat(call, to);
     if (policy == HTTP_REDIRECT_QUERY && status != 303 && strchr(r->url.target, '?') &&
         !strchr(to->target, '?'))
         return STEP_LOSES_QUERY;
@@ -123,6 +152,7 @@ static bool reject(struct http_call *call, const struct http_url *to, const char
     const struct http_url *from = &call->request.url;
     str where = !str_eq_nocase(to->host, from->host)
                     ? arena_printf(&call->mem, "host %.*s", STR(to->host))
+                : leaves_https(call, to)          ? S("http on the same host")
                 : to->is_https && !from->is_https ? S("https on the same host")
                                                   : S("another URL on the same host");
     return err_set(
@@ -134,8 +164,9 @@ static bool reject(struct http_call *call, const struct http_url *to, const char
 
 // ---- the next request --------------------------------------------------------------------------
 
-// The headers that may be sent to another host. This is an allowlist, because any configured header
-// may be an API key. Tenant headers are kept, or a query would read the default tenant.
+// The headers that may be sent to another host, or without TLS. This is an allowlist, because any
+// configured header may be an API key. Tenant headers are kept, or a query would read the default
+// tenant.
 static bool is_public(str name)
 {
     static const char *const NAMES[] = {"Accept",
@@ -184,7 +215,7 @@ static bool drop_credentials(struct http_call *call)
 static void set_referer(struct http_call *call, const struct http_url *to)
 {
     struct call_request *r = &call->request;
-    if (r->url.is_https && !to->is_https)
+    if (leaves_https(call, to))
         http_request_drop_header(r, S("Referer"));
     else if (!call->redirects.has_own_referer)
         http_request_set_header(r, &call->mem, S("Referer"), str_c(r->url.text));
@@ -204,13 +235,14 @@ static bool move_to(struct http_call *call, struct http_url to)
 {
     struct call_request *r = &call->request;
     call->redirects.is_off_host = leaves_host(call, &to);
+    call->redirects.is_anonymous |= call->redirects.is_off_host || leaves_https(call, &to);
     if (names_origin(http_response_header(&call->response, S("Location"))))
         http_request_drop_header(r, S("Host")); // a custom Host applied only to the first server
     else if (str_eq_nocase(to.host, r->url.host))
         to.authorization = r->url.authorization;
     set_referer(call, &to);
     r->url = to;
-    return !call->redirects.is_off_host || drop_credentials(call);
+    return !call->redirects.is_anonymous || drop_credentials(call);
 }
 
 bool http_redirect_follow(struct http_call *call)
@@ -220,6 +252,8 @@ bool http_redirect_follow(struct http_call *call)
         return err_set(&call->err, ERR_LIMIT, "stopped after %d redirects", HTTP_REDIRECTS_MAX);
     if (!resolve_location(call, &to))
         return false;
+    if (leaves_https(call, &to) && repeats_credentials(call, &to))
+        return reject(call, &to, "send the credentials in the URL without TLS");
     switch (choose_step(call, &to)) {
     case STEP_REPEAT:
         break;
@@ -242,6 +276,8 @@ bool http_redirect_follow(struct http_call *call)
         return reject(call, &to, "drop the query string");
     case STEP_LEAKS_BODY:
         return reject(call, &to, "send the credentials in the body to another host");
+    case STEP_LEAKS_BODY_TO_HTTP:
+        return reject(call, &to, "send the credentials in the body without TLS");
     }
     return move_to(call, to);
 }

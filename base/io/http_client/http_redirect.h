@@ -2,9 +2,9 @@
 // http_redirect.h: whether a call follows a redirect, and what the next request carries.
 //
 // enum http_redirect_policy (base/env/http_client.h) decides the method and the body. Once a
-// redirect has left the first host, the call drops its client certificate and keeps only headers
-// that are known not to be credentials. A subdomain counts as another host; another port or scheme
-// does not.
+// redirect has left the first host, or has led from HTTPS to HTTP, the call drops its client
+// certificate and keeps only headers that are known not to be credentials. A subdomain counts as
+// another host; another port does not.
 #pragma once
 #include "base/env/http_client.h"
 
@@ -14,6 +14,7 @@ struct call_redirects {
     int count;
     str first_host;
     bool is_off_host;     // a redirect has left first_host; stays set if a later one returns
+    bool is_anonymous;    // the credentials have been dropped, for the rest of the call
     bool has_own_referer; // the caller set a Referer header
     // Set after a 302 that would turn a POST into a GET and lose the body. The call fails with this
     // error text, but first sends the GET to see whether the server is only down: if the GET

@@ -13,9 +13,10 @@ struct call_request { // in the call's arena, except for the body
     struct http_long_body long_body;
 
     // As in struct http_request.
+    str hidden_url;
     const void *requester;
     bool (*may_send)(void *owner);
-    bool new_connection, credentials_only, is_paced, is_metered, is_body_secret;
+    bool new_connection, credentials_only, is_paced, is_metered, is_body_secret, has_key_in_body;
 };
 
 // Copies and validates the request. On failure it sets call->err.

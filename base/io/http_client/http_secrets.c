@@ -18,6 +18,7 @@ static void collect(struct http_call *call, struct secrets *secrets)
     const struct call_request *r = &call->request;
     secrets_add_httpconf(secrets, call->conf, read_cached, call);
     secrets_add_credentials(secrets, str_c(r->url.text));
+    secrets_add_hidden_url(secrets, r->hidden_url);
     secrets_add_header(secrets, S("Authorization"), r->url.authorization);
     secrets_add_credentials(secrets,
                             arena_printf(&call->mem, "//%.*sproxy", STR(call->proxy.user_info)));

@@ -50,6 +50,15 @@ void secrets_add_credentials(struct secrets *s, str url)
     add(s, (struct item){ITEM_CREDENTIALS, .text = url});
 }
 
+void secrets_add_hidden_url(struct secrets *s, str url)
+{
+    str path, query, param;
+    secrets_add(s, url);
+    // A request may have the parameters in another order, or among others.
+    for (str_cut(url, '?', &path, &query); query.n; secrets_add(s, param))
+        str_cut(query, '&', &param, &query);
+}
+
 void secrets_add_form(struct secrets *s, str form)
 {
     add(s, (struct item){ITEM_FORM, .text = form});

@@ -24,6 +24,8 @@ struct secrets {
 void secrets_add(struct secrets *s, str text);
 // Adds the secrets of an otherwise public URL: its user info, and parameters named like "token".
 void secrets_add_credentials(struct secrets *s, str url);
+// Adds the path and all parameters of a URL that its flag hides. The URL may be empty.
+void secrets_add_hidden_url(struct secrets *s, str url);
 // Adds a form body's parameters named like "token".
 void secrets_add_form(struct secrets *s, str form);
 // Adds the value of a request header. Standard headers such as Content-Type are ignored.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text/web/shown_url.h"
 
+#include "base/text/web/secrets.h"
 #include "base/text/web/url.h"
 
 #define HEADER_NAME_SHOWN_MAX 20
@@ -62,6 +63,100 @@ str shown_target(str text, struct arena *mem)
     struct buf shown = {.mem = mem};
     buf_put_shown_url(&shown, arena_printf(mem, "%.*s%.*s", STR(scheme), STR(text)));
     return str_skip(buf_str(&shown), scheme.n);
+}
+
+static void put_param_name(struct buf *out, str piece)
+{
+    str name, value;
+    str_cut(piece, '=', &name, &value);
+    if (url_query_unescape(name, out))
+        return;
+    buf_clear(out);
+    buf_put(out, name);
+}
+
+// Only the start of the name is compared, because a path may have been appended to the query.
+static bool is_param_of(str piece, str query)
+{
+    defer(buf_done) struct buf name = {0};
+    put_param_name(&name, piece);
+    for (str other; query.n;) {
+        defer(buf_done) struct buf other_name = {0};
+        str_cut(query, '&', &other, &query);
+        put_param_name(&other_name, other);
+        if (other.n && str_starts(buf_str(&name), buf_str(&other_name)))
+            return true;
+    }
+    return false;
+}
+
+static void put_hidden_query(struct buf *b, str query, str flag_query)
+{
+    char separator = '?';
+    for (str piece; query.n;) {
+        str_cut(query, '&', &piece, &query);
+        if (is_param_of(piece, flag_query))
+            continue;
+        buf_printf(b, "%c%.*s", separator, STR(piece));
+        separator = '&';
+    }
+    if (flag_query.n)
+        buf_printf(b, "%c" SECRETS_MASK, separator);
+}
+
+static void cut_target(str target, str *ret_path, str *ret_query)
+{
+    str fragment;
+    str_cut(target, '#', &target, &fragment);
+    str_cut(target, '?', ret_path, ret_query);
+}
+
+void buf_put_hidden_url(struct buf *b, str url, str flag_value)
+{
+    defer(buf_done) struct buf shown = {0};
+    buf_put_shown_url(&shown, url);
+    struct url_pieces p = url_cut(buf_str(&shown));
+    str path, query, flag_path, flag_query;
+    cut_target(p.rest, &path, &query);
+    cut_target(url_cut(flag_value).rest, &flag_path, &flag_query);
+    flag_path = str_trim_right(flag_path, '/');
+
+    bool is_user_a_token = p.user_info.n && str_find(p.user_info, ':') == STR_NONE;
+    buf_printf(b, "%.*s%.*s%.*s", STR(p.scheme), STR(is_user_a_token ? S("xxxxx@") : p.user_info),
+               STR(p.host));
+    if (flag_path.n && path.n)
+        buf_put(b, S("/" SECRETS_MASK));
+    if (str_starts(path, flag_path)) // or else it is escaped differently, and all of it is hidden
+        buf_put(b, str_skip(path, flag_path.n));
+    put_hidden_query(b, query, flag_query);
+}
+
+void buf_put_hidden_url_at(struct buf *b, str url, str flag_value, size_t index)
+{
+    size_t start = b->n;
+    buf_put_hidden_url(b, url, flag_value);
+    if (index > 0 && str_contains(str_skip(buf_str(b), start), S(SECRETS_MASK)))
+        buf_printf(b, "#%zu", index + 1);
+}
+
+bool url_parse_hidden(str text, struct arena *mem, struct url *ret, struct err *err)
+{
+    if (url_parse(text, mem, ret, NULL))
+        return true;
+    // The cause comes from parsing what may be shown. A password may contain an unescaped '/', so
+    // it is masked before the path is looked for.
+    str masked = url_mask_malformed(text, mem);
+    struct url_pieces p = url_cut(masked);
+    if (p.rest.n == 0)
+        return url_parse(text, mem, ret, err);
+    str origin = str_slice(masked, 0, masked.n - p.rest.n);
+    str shown = arena_printf(mem, "%.*s/" SECRETS_MASK, STR(origin));
+    struct url unused;
+    return url_parse(shown, mem, &unused, err) &&
+           err_set(err, ERR_SYNTAX,
+                   "parse \"%.*s\": invalid password, path or query; percent-encode any special "
+                   "characters",
+                   STR(shown));
 }
 
 static bool is_name_byte(char c)

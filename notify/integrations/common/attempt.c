@@ -310,6 +310,7 @@ void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
         .conf = a->http,
         .requester = a->integration,
         .redirect_policy = conf->accept_redirects ? HTTP_REDIRECT_AS_GET : HTTP_REDIRECT_TO_RESULT,
+        .has_key_in_body = r->has_key_in_body,
         .is_body_optional = !r->needs_body,
         .new_connection = r->new_connection,
         .is_paced = true, // slots.h already limits the concurrency

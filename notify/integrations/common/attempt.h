@@ -146,6 +146,7 @@ struct attempt_request {
     bool new_connection; // if a reused one ended, the HTTP client would send the request again
     bool is_auxiliary; // it carries none of the alerts, so a shorter notification would not help it
     bool needs_body; // the body of a 2xx decides the outcome, so a broken one counts as no response
+    bool has_key_in_body;       // the body must not follow a redirect from HTTPS to HTTP
     bool is_url_shown;          // errors show the URL, without a password, instead of "<redacted>"
     str prefix;                 // the prefix for the error if there is no response
     attempt_fn *on_no_response; // called instead of failing if there is no response; see a->err

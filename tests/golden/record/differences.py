@@ -9,6 +9,7 @@ DIFFERENCES = [
     ("am-receiver-requests", '"priority":"P9"', "an unknown Opsgenie priority is left out"),
     ("ml-crypto", "padding of unequal bytes", "every byte of the padding is checked, and not only the last"),
     ("vm-instant-result", '"timestamp":0', "a timestamp with a fraction is read, and one in quotes is an error"),
+    ("vm-links", "b.example/sub", "the path of a notifier's URL is hidden"),
     ("vm-rules", "missing ':' in header", "the error masks the header's value"),
 ]
 
