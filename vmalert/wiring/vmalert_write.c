@@ -141,9 +141,8 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
     return true;
 }
 
-// Warns about disk queues that belong to no target. They are not removed, because a URL may just
-// have been mistyped.
-// Makes the files of all queues private, and warns of each queue that no target uses.
+// Makes the files of all queues private, and warns of each queue that no target uses. Such a queue
+// is not removed, because a URL may just have been mistyped.
 static void visit_queues(struct vmalert *v)
 {
     defer(arena_done) struct arena mem = {0};

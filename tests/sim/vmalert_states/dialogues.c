@@ -233,10 +233,13 @@ static void send_request(struct dialogue *d, str method, str target, str picked)
         else
             buf_put_c(&url, target.p[i]);
     }
-    env_http(
-        d->client,
-        &(struct http_request){method, buf_str(&url), &header, header.name.n > 0, .conf = &PLAIN},
-        on_response, r);
+    env_http(d->client,
+             &(struct http_request){.method = method,
+                                    .url = buf_str(&url),
+                                    .headers = &header,
+                                    .header_count = header.name.n > 0,
+                                    .conf = &PLAIN},
+             on_response, r);
 }
 
 // ---- the program -------------------------------------------------------------------------------
