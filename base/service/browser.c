@@ -100,8 +100,12 @@ bool browser_is_rebound(const struct http_exchange *x, struct addr listener, str
     // A browser keeps the server's login for the server's own name.
     if (x->user.n)
         return false;
-    // Browsers send this header only to localhost, and over HTTPS, where they verify the name.
-    if (header(x, S("Sec-Fetch-Site")).n)
+    // Browsers send these headers only to localhost, and over HTTPS, where they verify the name.
+    // Node.js sends the second, and a language too.
+    if (header(x, S("Sec-Fetch-Site")).n || header(x, S("Sec-Fetch-Mode")).n)
+        return false;
+    // A browser's POST always has an Origin, so this is a sender whose library names a language.
+    if (str_eq(x->method, S("POST")) && header(x, S("Origin")).n == 0)
         return false;
     struct url asked = {.host = header(x, S("Host"))};
     return has_port_of(&asked, &listener) && is_foreign(url_hostname(&asked), external_url);

@@ -110,6 +110,7 @@ class OtherSites(unittest.TestCase):
                                                         "X-Forwarded-Host": "localhost", "Authorization": "Basic dTpw"}),
                     (200, f"other.example.org:{port}", {}),  # a sender or a script
                     (200, f"app.localhost:{port}", {**FIREFOX, "Sec-Fetch-Site": "none"}),
+                    (200, f"other.example.org:{port}", {"Accept-Language": "*", "Sec-Fetch-Mode": "cors"}),  # Node.js
                     (200, "proxy.example.org", FIREFOX),
                     (200, "proxy.example.org:1", FIREFOX),
                     (200, f"OWN.example.org:{port}", FIREFOX),
@@ -118,6 +119,9 @@ class OtherSites(unittest.TestCase):
                     (200, address, FIREFOX)):
                 reply = request("GET", address, path, headers={**headers, "Host": host})
                 self.assertEqual((reply.status, REBOUND in reply.text), (status, status == 403), (address, host, headers))
+        sender = {"Host": am.address.replace("127.0.0.1", "other.example.org"), "Accept-Language": "*"}
+        for status, headers in ((200, sender), (403, {**sender, "Origin": "null"})):
+            self.assertEqual(request("POST", am.address, "/api/v2/alerts", [], headers).status, status)
 
     def test_a_server_with_a_login_may_have_any_name(self):
         am = self.alertmanager("am", "--web.open-probes", "--web.config.file=" + self.world.write(
