@@ -389,6 +389,20 @@ static bool has_own_header(const struct webhook_conf *conf, str name)
     return false;
 }
 
+// A match can cost a page, so this is narrower than the rule for masking, which also takes "author"
+// and "runbook_url".
+static bool is_surely_credential(str key)
+{
+    static const char *const ENDINGS[] = {"token",  "password", "secret",
+                                          "apikey", "api_key",  "routing_key"};
+    for (size_t i = 0; i < ARRAY_LEN(ENDINGS); i++) {
+        str ending = str_c(ENDINGS[i]);
+        if (key.n >= ending.n && str_eq_nocase(str_skip(key, key.n - ending.n), ending))
+            return true;
+    }
+    return false;
+}
+
 static void webhook_begin(struct notify_attempt *a)
 {
     const struct webhook_conf *conf = a->integration->conf;
@@ -425,7 +439,7 @@ static void webhook_begin(struct notify_attempt *a)
                      .body = buf_str(&a->body),
                      .long_body = long_body,
                      .timeout = {"webhook", conf->base.timeout},
-                     .has_key_in_body = yaml_has_credential(conf->payload),
+                     .has_key_in_body = yaml_has_key(conf->payload, is_surely_credential),
                      .needs_body = conf->response != NULL,
                  },
                  conf->response ? judge_body : attempt_judge_plain);

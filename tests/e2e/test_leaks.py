@@ -177,7 +177,7 @@ class Redirects(Case):
                 return raw_http.response(200, json.dumps({"access_token": MARKER}), Content_Type="application/json")
             return raw_http.response(307, Location=f"http://{plain.address}{r.target}")
 
-        plain = self.serve()
+        plain = self.serve(lambda r: raw_http.response(401 if r.target == "/basic" else 200))
         secure = self.serve(redirect, raw_http.self_signed(self.world.folder))
         base, tls = f"https://{secure.address}", {"tls_config": {"insecure_skip_verify": True}}
 
@@ -193,7 +193,7 @@ class Redirects(Case):
                     hook("/header", http_headers={"X-Own": {"values": [MARKER]}}),
                     hook("/oauth2", oauth2=oauth2("/token")),
                     hook("/userinfo", base=f"https://a:{MARKER}@{secure.address}"),
-                    hook("/text", payload={"text": "a"})]
+                    hook("/text", payload={"text": "a", "author": "b", "dedup_key": "c", "runbook_url": "d"})]
         refused = [hook("/payload", payload={"token": MARKER}), hook(f"/query?token={MARKER}"),
                    hook("/never", oauth2=oauth2("/moved-token"))]
         pagerduty = {"url": base + "/pagerduty", "routing_key": MARKER, "http_config": tls}
@@ -210,6 +210,7 @@ class Redirects(Case):
         for name in ["webhook[6]", "webhook[7]", "webhook[8]", "pagerduty[0]"]:
             wait_for(f"the refusal of {name}", lambda: any(name in line and "without TLS" in line
                                                            for line in am.log().splitlines()), alive=[am])
+        wait_for("the cause of the 401", lambda: "401 after a redirect from https to http" in am.log(), alive=[am])
         self.assertEqual(targets(plain), expected)
         for r in plain.requests:
             self.assertNotIn("authorization", r.headers)

@@ -405,7 +405,8 @@ bool oauth2_take_rejection(struct http_call *call)
 {
     struct call_credentials *c = &call->credentials;
     int status = call->response.status;
-    if (c->token.n == 0 || call->redirects.is_anonymous || (status != 401 && status != 403))
+    if (c->token.n == 0 || http_redirect_has_dropped_credentials(call) ||
+        (status != 401 && status != 403))
         return false;
     struct auth_fetch *f = auth_fetch_get(call->client->auth, c->token_key);
     bool is_current = str_eq(c->token, buf_str(&f->value));

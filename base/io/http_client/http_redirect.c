@@ -235,14 +235,14 @@ static bool move_to(struct http_call *call, struct http_url to)
 {
     struct call_request *r = &call->request;
     call->redirects.is_off_host = leaves_host(call, &to);
-    call->redirects.is_anonymous |= call->redirects.is_off_host || leaves_https(call, &to);
+    call->redirects.has_left_https |= leaves_https(call, &to);
     if (names_origin(http_response_header(&call->response, S("Location"))))
         http_request_drop_header(r, S("Host")); // a custom Host applied only to the first server
     else if (str_eq_nocase(to.host, r->url.host))
         to.authorization = r->url.authorization;
     set_referer(call, &to);
     r->url = to;
-    return !call->redirects.is_anonymous || drop_credentials(call);
+    return !http_redirect_has_dropped_credentials(call) || drop_credentials(call);
 }
 
 bool http_redirect_follow(struct http_call *call)
@@ -287,4 +287,16 @@ void http_redirect_conclude(struct http_call *call)
     bool is_server_error = call->err.code == ERR_NONE && call->response.status >= 500;
     if (call->redirects.rejection.n && !is_server_error)
         err_set(&call->err, ERR_REDIRECT, "%.*s", STR(call->redirects.rejection));
+    // Without this text, the operator would suspect the password.
+    else if (call->err.code == ERR_NONE && call->redirects.has_left_https &&
+             (call->response.status == 401 || call->response.status == 403))
+        err_set(&call->err, ERR_REDIRECT,
+                "status %d after a redirect from https to http, which no credentials follow; "
+                "configure the final URL",
+                call->response.status);
+}
+
+bool http_redirect_has_dropped_credentials(const struct http_call *call)
+{
+    return call->redirects.is_off_host || call->redirects.has_left_https;
 }

@@ -14,7 +14,7 @@ struct call_redirects {
     int count;
     str first_host;
     bool is_off_host;     // a redirect has left first_host; stays set if a later one returns
-    bool is_anonymous;    // the credentials have been dropped, for the rest of the call
+    bool has_left_https;  // a redirect has led to HTTP; stays set too
     bool has_own_referer; // the caller set a Referer header
     // Set after a 302 that would turn a POST into a GET and lose the body. The call fails with this
     // error text, but first sends the GET to see whether the server is only down: if the GET
@@ -30,3 +30,4 @@ bool http_redirect_follow(struct http_call *call);
 // Call this when the call ends. It sets call->err from `rejection`, unless the last response is a
 // 5xx.
 void http_redirect_conclude(struct http_call *call);
+bool http_redirect_has_dropped_credentials(const struct http_call *call);

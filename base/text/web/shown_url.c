@@ -8,7 +8,7 @@
 
 bool is_secret_name(str name)
 {
-    static const char *const WORDS[] = {"auth", "pass", "key", "secret", "token"};
+    static const char *const WORDS[] = {"assertion", "auth", "pass", "key", "secret", "token"};
     defer(buf_done) struct buf lower = {0};
     bool is_secret = false;
     buf_put_lower(&lower, name);

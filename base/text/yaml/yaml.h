@@ -88,9 +88,9 @@ str yaml_shown_value(const struct yaml_node *value, struct arena *mem);
 str yaml_shown_key(const struct yaml_node *key, struct arena *mem);
 // The rule behind that: true for keys such as "password", "X-Api-Key", "headers" and "hook_url".
 bool yaml_is_credential_key(str name);
-// Returns true if such a key is anywhere in the tree, which may be NULL. If the tree is only a
+// Returns true if a wanted key is anywhere in the tree, which may be NULL. If the tree is only a
 // string, that string is searched like a document.
-bool yaml_has_credential(const struct yaml_node *node);
+bool yaml_has_key(const struct yaml_node *node, bool (*is_wanted)(str name));
 
 // The value of a key, or NULL.
 struct yaml_node *yaml_get(const struct yaml_node *mapping, str key);

@@ -206,7 +206,8 @@ void yaml_put_node(struct yaml_printer *p, const struct yaml_node *node)
 
 void yaml_put_masked_node(struct yaml_printer *p, const struct yaml_node *node)
 {
-    bool is_secret_text = node && node->kind == YAML_SCALAR && yaml_has_credential(node);
+    bool is_secret_text =
+        node && node->kind == YAML_SCALAR && yaml_has_key(node, yaml_is_credential_key);
     put_node(p, node, is_secret_text ? MASK_ALL : MASK_BY_KEY);
 }
 

@@ -30,39 +30,39 @@ static bool names_credential(str text)
 }
 
 // For a document that is given as one string, such as '{"token": "abc"}'.
-static bool has_credential_key(str text)
+static bool text_has_key(str text, bool (*is_wanted)(str name))
 {
     for (str before; str_cut(text, ':', &before, &text);) {
         before = str_trim_right(str_trim_right(str_trim(before), '"'), '\'');
         size_t start = before.n;
         while (start > 0 && !strchr(" \t\n{,'\"", before.p[start - 1]))
             start--;
-        if (yaml_is_credential_key(str_skip(before, start)))
+        if (is_wanted(str_skip(before, start)))
             return true;
     }
     return false;
 }
 
-static bool contains_credential_key(const struct yaml_node *node)
+static bool tree_has_key(const struct yaml_node *node, bool (*is_wanted)(str name))
 {
     for (size_t i = 0; node->kind == YAML_SEQUENCE && i < node->count; i++) {
-        if (contains_credential_key(node->items[i]))
+        if (tree_has_key(node->items[i], is_wanted))
             return true;
     }
     for (size_t i = 0; node->kind == YAML_MAPPING && i < node->count; i++) {
         const struct yaml_member *m = &node->members[i];
-        if (yaml_is_credential_key(m->key->text) || contains_credential_key(m->value))
+        if (is_wanted(m->key->text) || tree_has_key(m->value, is_wanted))
             return true;
     }
     return false;
 }
 
-bool yaml_has_credential(const struct yaml_node *node)
+bool yaml_has_key(const struct yaml_node *node, bool (*is_wanted)(str name))
 {
     if (!node)
         return false;
-    return node->kind == YAML_SCALAR ? has_credential_key(node->text)
-                                     : contains_credential_key(node);
+    return node->kind == YAML_SCALAR ? text_has_key(node->text, is_wanted)
+                                     : tree_has_key(node, is_wanted);
 }
 
 static bool is_under_credential(const struct yaml_node *node)
