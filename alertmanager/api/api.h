@@ -49,7 +49,7 @@ void am_serve(void *owner, struct http_exchange *x);
 void am_prepare(const void *owner, struct http_exchange *x); // http_server_options.prepare
 // http_server_options.needs_no_password, with --web.open-probes.
 bool am_is_open_probe(const void *owner, const struct http_exchange *x);
-// http_server_options.on_login_failed: reports a known sender whose alerts get status 401.
+// http_server_options.on_login_failed: reports a sender whose alerts get status 401.
 void am_note_failed_login(void *owner, const struct http_exchange *x);
 
 // ---- responses (api.c) --------------------------------------------------------------------------

@@ -148,10 +148,11 @@ static str describe(const struct web_request *r)
 
 // ---- rejected senders ---------------------------------------------------------------------------
 
+#define ANONYMOUS_SENDER S("a caller without a login")
+
 static str name_of_sender(const struct http_exchange *x)
 {
-    return x->user.n ? arena_printf(x->mem, "login %.*s", STR(x->user))
-                     : S("a caller without a login");
+    return x->user.n ? arena_printf(x->mem, "login %.*s", STR(x->user)) : ANONYMOUS_SENDER;
 }
 
 static void log_rejected_post(struct am *am, const struct http_exchange *x, str client,
@@ -161,23 +162,29 @@ static void log_rejected_post(struct am *am, const struct http_exchange *x, str 
     buf_put_addr(&address, &x->peer);
     log_warn(&am->api->log, "Rejected alerts", LOG_STR("client", client), LOG_C("err", why),
              LOG_STR("address", buf_str(&address)));
-    am->web.counts.posts_rejected++;
 }
 
 static void note_post(struct web_request *r, bool is_allowed)
 {
     struct am *am = r->am;
     const char *why = "lacks the role sender";
-    if (!is_allowed)
+    if (!is_allowed) {
+        am->web.counts.posts_rejected++;
         log_rejected_post(am, r->x, describe(r), why);
+    }
     // A person who tries to post is no health problem, and senders should bypass login proxies.
     if (r->caller.kind == CALLER_PROXIED)
         return;
     str name = r->caller.kind == CALLER_WRONG_SECRET ? describe(r) : name_of_sender(r->x);
-    if (is_allowed)
-        senders_note_accepted(&am->web.senders, name);
-    else
-        senders_note_rejected(&am->web.senders, am->env, name, why);
+    if (!is_allowed) {
+        senders_note_rejected(&am->web.senders, am->env, name, &r->x->peer, why);
+        return;
+    }
+    senders_note_accepted(&am->web.senders, name);
+    // Some clients send their password only after a 401 has asked for it.
+    if (r->x->user.n &&
+        senders_was_last_rejected_from(&am->web.senders, ANONYMOUS_SENDER, &r->x->peer))
+        senders_note_accepted(&am->web.senders, ANONYMOUS_SENDER);
 }
 
 static bool has_password(const struct am *am, str login)
@@ -186,15 +193,10 @@ static bool has_password(const struct am *am, str login)
     return web && yaml_str_map_find(&web->users, login);
 }
 
-static bool is_known_sender(struct am *am, const struct http_exchange *x)
+static bool is_known_login(struct am *am, const struct http_exchange *x)
 {
-    if (x->user.n == 0)
-        return false;
-    if (senders_was_accepted(&am->web.senders, name_of_sender(x)))
-        return true;
-    if (am->access)
-        return access_has_sender(&am->access->rules, x->user);
-    return has_password(am, x->user);
+    return has_password(am, x->user) || senders_was_accepted(&am->web.senders, name_of_sender(x)) ||
+           (am->access && access_has_sender(&am->access->rules, x->user));
 }
 
 void am_note_failed_login(void *owner, const struct http_exchange *x)
@@ -202,13 +204,15 @@ void am_note_failed_login(void *owner, const struct http_exchange *x)
     struct am *am = owner;
     if (!str_eq(x->method, S("POST")) || !str_ends(x->path, S("/api/v2/alerts")))
         return;
-    // A stranger who guesses names must not fill the log or the status page.
-    if (!is_known_sender(am, x))
-        return;
-    const char *why = has_password(am, x->user) ? "has a wrong password"
-                                                : "is not among the users of the web configuration";
-    log_rejected_post(am, x, name_of_sender(x), why);
-    senders_note_rejected(&am->web.senders, am->env, name_of_sender(x), why);
+    // An unknown name may be a password in the wrong field, or one of a stranger's many guesses.
+    str name = x->user.n && !is_known_login(am, x) ? S("an unknown login") : name_of_sender(x);
+    const char *why = x->user.n == 0              ? "sends no password"
+                      : has_password(am, x->user) ? "has a wrong password"
+                                                  : "is not in the web configuration";
+    am->web.counts.posts_rejected++;
+    // Only the first of a series is logged, because anybody can cause these.
+    if (senders_note_rejected(&am->web.senders, am->env, name, &x->peer, why))
+        log_rejected_post(am, x, name, why);
 }
 
 // ---- roles --------------------------------------------------------------------------------------

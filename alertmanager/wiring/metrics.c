@@ -67,8 +67,7 @@ static void collect_http(struct metrics *r, const struct am_web *web)
         COUNTER("tocsin_http_connections_displaced_total", web->connections.displaced,
                 "Idle connections closed to make room for new ones."),
         COUNTER("tocsin_http_rejected_posts_total", web->counts.posts_rejected,
-                "Posts of alerts that were rejected, because the caller lacks the role sender, or "
-                "because a known sender cannot log in."),
+                "Posts of alerts that were rejected because of the caller's login or role."),
         COUNTER("tocsin_http_accept_errors_total", web->connections.accept_errors,
                 "Failures to accept a connection; accepting is retried."),
     };

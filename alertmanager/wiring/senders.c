@@ -51,21 +51,38 @@ void senders_note_accepted(struct senders *s, str name)
     sender->why_rejected = NULL;
 }
 
-void senders_note_rejected(struct senders *s, struct env *env, str name, const char *why)
+static struct addr host_of(struct addr a)
+{
+    a.port = 0;
+    return a;
+}
+
+bool senders_note_rejected(struct senders *s, struct env *env, str name, const struct addr *from,
+                           const char *why)
 {
     struct sender *sender = find_or_add(s, name) ?: reuse(find_unrejected(s, env), name);
     if (!sender)
-        return;
-    if (!sender_is_rejected(sender, env))
+        return false;
+    bool is_new = !sender_is_rejected(sender, env);
+    if (is_new)
         sender->rejected_since = env_now(env);
     sender->rejected_until = env_mono(env) + REJECTION_KEPT;
+    sender->rejected_from = host_of(*from);
     sender->why_rejected = why;
+    return is_new;
 }
 
 bool senders_was_accepted(struct senders *s, str name)
 {
     const struct sender *sender = find(s, name);
     return sender && sender->was_accepted;
+}
+
+bool senders_was_last_rejected_from(struct senders *s, str name, const struct addr *from)
+{
+    const struct sender *sender = find(s, name);
+    struct addr host = host_of(*from);
+    return sender && addr_eq(&sender->rejected_from, &host);
 }
 
 bool sender_is_rejected(const struct sender *sender, struct env *env)

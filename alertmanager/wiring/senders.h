@@ -7,8 +7,9 @@
 #pragma once
 #include "base/core/str.h"
 #include "base/core/time.h"
+#include "base/env/addr.h"
 
-#define SENDERS_MAX 64 // further rejected senders are only logged and counted
+#define SENDERS_MAX 64 // further rejected senders are not listed
 
 struct env;
 
@@ -16,6 +17,7 @@ struct sender {
     char name[136]; // may be cut; empty if the entry is free
     bool was_accepted;
     const char *why_rejected;
+    struct addr rejected_from; // of the latest rejected post, without its port
     time_ns rejected_since;
     mono_ns rejected_until; // the rejection is forgotten then
 };
@@ -25,6 +27,9 @@ struct senders {
 };
 
 void senders_note_accepted(struct senders *s, str name);
-void senders_note_rejected(struct senders *s, struct env *env, str name, const char *why);
+// Returns false if this sender was being rejected already.
+bool senders_note_rejected(struct senders *s, struct env *env, str name, const struct addr *from,
+                           const char *why);
 bool senders_was_accepted(struct senders *s, str name); // at any time since the start
+bool senders_was_last_rejected_from(struct senders *s, str name, const struct addr *from);
 bool sender_is_rejected(const struct sender *sender, struct env *env);

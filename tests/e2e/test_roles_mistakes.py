@@ -121,15 +121,27 @@ class Mistakes(Roles):
     def check_lock_out_is_reported(self):
         self.replace("web.yml", web_config("admin", "karma"))
         wait_for("the lock-out", lambda: self.post(login("sender")) == 401, alive=[self.am])
-        self.assertEqual([self.post(login("guessed")), self.post({})], [401, 401])
-        self.assertEqual(self.await_problem("is not among the users")["name"], "login sender")
+        self.assertEqual(self.await_problem("is not in the web configuration")["name"], "login sender")
         self.assertRegex(self.am.log(), 'Rejected alerts" .*client="login sender"')
-        self.assertNotIn("guessed", self.am.log())
         self.replace("web.yml", web_config(*LOGINS).replace("sender: " + HASH, "sender: " + HASH[:-2] + "aW"))
         wait_for("the other password", lambda: self.post(login("sender")) == 401 and
                  self.problems()[0]["error"] == "has a wrong password", alive=[self.am])
         self.replace("web.yml", web_config(*LOGINS))
         wait_for("the sender's return", lambda: self.post(login("sender")) == 200, alive=[self.am])
+        self.assertEqual(self.problems(), [])
+
+    def test_unknown_logins_are_one_problem_without_a_name(self):
+        self.start()
+        self.assertEqual([self.post(login(f"guessed{i}")) for i in range(3)], [401] * 3)
+        self.assertEqual(self.await_problem("is not in the web configuration")["name"], "an unknown login")
+        self.assertEqual(self.am.log().count("Rejected alerts"), 1)
+        self.assertNotIn("guessed", self.am.log())
+
+    def test_a_post_without_a_password_is_a_problem_unless_its_client_logs_in_next(self):
+        self.start()
+        self.assertEqual(self.post({}), 401)
+        self.await_problem("sends no password")
+        self.assertEqual(self.post(login("sender")), 200)
         self.assertEqual(self.problems(), [])
 
     def test_one_of_two_senders_is_locked_out(self):
