@@ -44,6 +44,13 @@ spec:
   replicas: 3
   externalUrl: https://alerts.example.org
   minReadySeconds: 30
+  affinity: # Each pod gets a node of its own, if there are enough nodes.
+    podAntiAffinity:
+      preferredDuringSchedulingIgnoredDuringExecution:
+      - weight: 100
+        podAffinityTerm:
+          topologyKey: kubernetes.io/hostname
+          labelSelector: {matchLabels: {app.kubernetes.io/name: alertmanager, app.kubernetes.io/instance: main}}
   configSecret: tocsin-config
   secrets: [gossip, receivers, tocsin-overlay]
   securityContext: {fsGroup: 65534}
@@ -54,3 +61,12 @@ spec:
   additionalArgs:
   - {name: config.overlay-file, value: /etc/alertmanager/secrets/tocsin-overlay/overlay.yml}
   - {name: cluster.encryption-key-file, value: /etc/alertmanager/secrets/gossip/keys}
+---
+# Leave this out if the pods have a budget under another name. Kubernetes never evicts a pod that has two budgets.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: alertmanager-main}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector: {matchLabels: {app.kubernetes.io/name: alertmanager, app.kubernetes.io/instance: main}}

@@ -42,10 +42,18 @@ spec:
   image: {repository: registry.example.org/tocsin/alertmanager, tag: TAG}
   replicaCount: 3 # at 1, the operator turns gossip off
   externalURL: https://alerts.example.org
-  minReadySeconds: 30
+  readinessProbe: {initialDelaySeconds: 30} # With minReadySeconds instead, one stuck pod would keep the others from starting.
+  affinity: # Each pod gets a node of its own, if there are enough nodes.
+    podAntiAffinity:
+      preferredDuringSchedulingIgnoredDuringExecution:
+      - weight: 100
+        podAffinityTerm:
+          topologyKey: kubernetes.io/hostname
+          labelSelector: {matchLabels: {app.kubernetes.io/name: vmalertmanager, app.kubernetes.io/instance: main}}
+  # The operator replaces pods by evicting them. Without AlwaysAllow, it could not replace pods that all fail.
+  podDisruptionBudget: {maxUnavailable: 1, unhealthyPodEvictionPolicy: AlwaysAllow}
   configSecret: tocsin-config
   secrets: [gossip, receivers, tocsin-overlay]
-  securityContext: {fsGroup: 65534}
   storage:
     volumeClaimTemplate:
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
@@ -61,6 +69,14 @@ spec:
   image: {repository: registry.example.org/tocsin/vmalert, tag: TAG}
   replicaCount: 2
   minReadySeconds: 60
+  affinity: # Each pod gets a node of its own, if there are enough nodes.
+    podAntiAffinity:
+      preferredDuringSchedulingIgnoredDuringExecution:
+      - weight: 100
+        podAffinityTerm:
+          topologyKey: kubernetes.io/hostname
+          labelSelector: {matchLabels: {app.kubernetes.io/name: vmalert, app.kubernetes.io/instance: main}}
+  podDisruptionBudget: {maxUnavailable: 1, unhealthyPodEvictionPolicy: AlwaysAllow}
   evaluationInterval: 30s
   datasource: {url: "http://victoria-metrics:8428"}
   remoteWrite: {url: "http://victoria-metrics:8428"}

@@ -54,6 +54,7 @@ class Site:
         self.folder = pathlib.Path(test.world.folder, name)
         self.steps = []  # (name, when it began, whether it may cause duplicates)
         self.silence_id = self.first_slot_at = None
+        self.own_fields = {}  # what the site has in each of its VMAlertmanagers and VMAlerts
         self.write_checkout()
         run("kubectl", "create", "namespace", name)
         self.kubectl("create", "--filename=-", text=test.service_of_the_node("victoria-metrics"))
@@ -91,6 +92,17 @@ class Site:
 
     # ---- the installation before Tocsin ----
 
+    def restrict(self):
+        """The namespace admits only hardened pods. The site's field is copied into the production file, as the guide says."""
+        run("kubectl", "label", "namespace", self.name, "pod-security.kubernetes.io/enforce=restricted")
+        self.own_fields = {"useStrictSecurity": True}
+        path = self.folder / "docker/production/victoriametrics-operator.yaml"
+        resources = list(yaml.safe_load_all(path.read_text()))
+        for resource in resources:
+            if resource["kind"] in ("VMAlertmanager", "VMAlert"):
+                resource["spec"] |= self.own_fields
+        path.write_text(yaml.safe_dump_all(resources))
+
     def former_config(self):
         return {"route": {"receiver": "team", "group_by": ["alertname"]},
                 "receivers": [{"name": "team", "webhook_configs": [{"url": self.sink.url(f"{self.name}-pager")}]}]}
@@ -102,7 +114,7 @@ class Site:
         image = UPSTREAM_IMAGES["alertmanager"]
         if kind == "vmalertmanager":
             self.apply(VM_API, "VMAlertmanager",
-                       {"image": image_fields(image), "replicaCount": replicas, "configSecret": "former"})
+                       {"image": image_fields(image), "replicaCount": replicas, "configSecret": "former", **self.own_fields})
         else:
             self.apply("monitoring.coreos.com/v1", "Alertmanager",
                        {"image": image, "version": image.split(":")[1], "replicas": replicas, "configSecret": "former"})
@@ -116,7 +128,7 @@ class Site:
             "image": image_fields(UPSTREAM_IMAGES["vmalert"]), "replicaCount": 2, "evaluationInterval": "30s",
             "datasource": DATASOURCE, "remoteWrite": DATASOURCE, "remoteRead": DATASOURCE,
             "notifiers": [{"url": f"http://{kind}-main-{i}.{service}:9093"} for i in range(3)],
-            "ruleSelector": {"matchLabels": {"alerting": "main"}}})
+            "ruleSelector": {"matchLabels": {"alerting": "main"}}, **self.own_fields})
 
     # ---- pods ----
 
@@ -126,7 +138,11 @@ class Site:
                 and "job-name" not in pod["metadata"]["labels"]]
 
     def addresses(self):
-        return [join(pod["status"]["podIP"], 9093) for pod in self.pods("alertmanager")]
+        return [join(pod["status"]["podIP"], 9093) for pod in self.pods("alertmanager") if "podIP" in pod["status"]]
+
+    def evict(self, pod):
+        self.kubectl("create", f"--raw=/api/v1/namespaces/{self.name}/pods/{pod}/eviction", "--filename=-",
+                     text=json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}}))
 
     def wait_pods(self, program, count, replaced=()):
         def is_done():
@@ -221,7 +237,26 @@ def victoriametrics_copy(site):
     victoriametrics_new(site)
 
 
+def victoriametrics_stuck(site):
+    """Pod 0 never gets its volume. The other two pods start, are kept from a drain, and return after they are lost."""
+    def wait_for_two():
+        wait_for(f"{site.name}: pods 1 and 2", lambda: list(map(is_ready, site.pods("alertmanager"))) == [False, True, True],
+                 PATIENCE, every=5)
+
+    site.apply("v1", "PersistentVolumeClaim", {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "100Gi"}}},
+               name="vmalertmanager-main-db-vmalertmanager-main-0")
+    site.follow("production.md", "A new installation with the VictoriaMetrics operator")
+    wait_for_two()
+    site.begin_alerts()
+    with site.test.assertRaisesRegex(Failure, "disruption budget"):
+        site.evict("vmalertmanager-main-1")
+    with site.step("both lost", may_duplicate=True):
+        site.kubectl("delete", "pod", "vmalertmanager-main-1", "vmalertmanager-main-2")
+        wait_for_two()
+
+
 def victoriametrics_running(site):
+    site.restrict()
     site.install_upstream("vmalertmanager", 2)
     site.begin_alerts()
     for index, name in enumerate(("pods", "storage")):
@@ -337,5 +372,6 @@ def chart_running(site):
     site.wait_heartbeat()
 
 
-STORIES = [victoriametrics_new, victoriametrics_copy, victoriametrics_running, victoriametrics_swap, victoriametrics_single,
-           prometheus_new, prometheus_running, prometheus_pending, prometheus_swap, prometheus_single, chart_running]
+STORIES = [victoriametrics_new, victoriametrics_copy, victoriametrics_stuck, victoriametrics_running, victoriametrics_swap,
+           victoriametrics_single, prometheus_new, prometheus_running, prometheus_pending, prometheus_swap, prometheus_single,
+           chart_running]

@@ -12,7 +12,7 @@ import unittest
 
 import yaml
 
-from deploying import ROOT, require, run
+from deploying import ROOT, manual_files, require, run
 from guide_text import GUIDES, examples, replaced
 from harness import Failure, Process, World, alert, free_port, request, wait_for
 from test_chart import args, render
@@ -145,6 +145,29 @@ class Production(unittest.TestCase):
             storage.pop("paused", None)
             self.assertEqual(pods | storage, {key: wanted[key] for key in pods | storage})
 
+    def test_no_file_makes_a_vmalertmanager_start_in_order_or_lose_its_strict_security(self):
+        texts = [path.read_text() for path in FILES.rglob("victoriametrics-*.yaml")]
+        texts += [text for name, text in manual_files(GUIDES / "operators.md").items()
+                  if re.search("vmalertmanager|victoriametrics", name)]
+        specs = [document["spec"] for text in texts for document in yaml.safe_load_all(text)
+                 if document.get("kind", "VMAlertmanager") == "VMAlertmanager"]  # A patch has no kind.
+        self.assertEqual(len(specs), 7)
+        for spec in specs:
+            self.assertEqual(spec.keys() & {"minReadySeconds", "securityContext"}, set(), spec)
+            if "image" in spec:
+                self.assertGreaterEqual(spec["readinessProbe"]["initialDelaySeconds"], 30)
+
+    def test_the_operators_pods_are_spread_and_have_a_disruption_budget(self):
+        resources = {document["kind"]: document.get("spec") for path in FILES.glob("*-operator.yaml")
+                     for document in yaml.safe_load_all(path.read_text())}
+        for kind in ("VMAlertmanager", "VMAlert", "Alertmanager"):
+            own_pods = {"matchLabels": {"app.kubernetes.io/name": kind.lower(), "app.kubernetes.io/instance": "main"}}
+            preference, = resources[kind]["affinity"]["podAntiAffinity"]["preferredDuringSchedulingIgnoredDuringExecution"]
+            self.assertEqual(preference["podAffinityTerm"], {"topologyKey": "kubernetes.io/hostname", "labelSelector": own_pods})
+            budget = resources["PodDisruptionBudget"] if kind == "Alertmanager" else resources[kind]["podDisruptionBudget"]
+            self.assertEqual(budget.pop("selector", own_pods), own_pods)
+            self.assertEqual(budget, {"maxUnavailable": 1, "unhealthyPodEvictionPolicy": "AlwaysAllow"})
+
     def test_chart(self):
         require("helm")
         objects = render(values=yaml.safe_load((FILES / "values.yaml").read_text()))
@@ -181,7 +204,7 @@ class Production(unittest.TestCase):
                             *(f"-{name}={value}" for name, value in vmalert["extraArgs"].items())])
 
     def test_prometheus_operator(self):
-        base, am = self.install_resources("prometheus", "/etc/alertmanager/secrets")
+        base, am, _ = self.install_resources("prometheus", "/etc/alertmanager/secrets")
         self.check_alertmanager([*base, f"--web.external-url={am['externalUrl']}",
                                  "--enable-feature=" + ",".join(am["enableFeatures"]),
                                  *("--" + "=".join(argument.values()) for argument in am["additionalArgs"])])

@@ -2,7 +2,6 @@
 # Step 2 of 3 for a running VMAlertmanager. docs/guides/production.md has the commands, under "A running installation".
 # Do not combine it with step 1: the operator never finishes a change that adds both a replica and storage.
 spec:
-  securityContext: {fsGroup: 65534}
   storage:
     volumeClaimTemplate:
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
