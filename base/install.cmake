@@ -147,6 +147,7 @@ function(tocsin_package component)
       FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
   endforeach()
   file(GLOB_RECURSE conffiles RELATIVE ${CMAKE_SOURCE_DIR}/${component}/install ${component}/install/etc/*)
+  list(REMOVE_ITEM conffiles etc/default/${component}) # postinst creates it
   list(TRANSFORM conffiles PREPEND /)
   list(JOIN conffiles "\n" conffiles)
   file(CONFIGURE OUTPUT ${control}/conffiles CONTENT "${conffiles}\n")

@@ -17,6 +17,11 @@ foreach(component ${CPACK_COMPONENTS_ALL})
   set(share ${CPACK_TEMPORARY_DIRECTORY}/${component}/usr/share)
   set(doc ${share}/doc/${package})
 
+  # Policy 10.7.3: a file that postinst creates must not be in the package. postinst copies it from here.
+  set(default ${CPACK_TEMPORARY_DIRECTORY}/${component}/etc/default)
+  file(COPY ${default} DESTINATION ${share}/${package})
+  file(REMOVE_RECURSE ${default})
+
   # Policy 12.5: a package refers to the system's copy of the Apache License.
   file(WRITE ${doc}/copyright "${notice}
 On Debian, the text of the Apache License 2.0 is in /usr/share/common-licenses/Apache-2.0.

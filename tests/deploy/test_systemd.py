@@ -20,6 +20,7 @@ from harness import Failure, Process, World, exit_on_sigterm, holds, wait_for
 ROUTES = {"alertmanager": "9093/-/ready", "vmalert": "8880/-/ready"}
 CONFIGURATIONS = {"alertmanager": "/etc/alertmanager/alertmanager.yml", "vmalert": "/etc/vmalert/first.yml"}
 LISTEN_FLAGS = {"alertmanager": "--web.listen-address=10.0.0.2:9093", "vmalert": "-httpListenAddr=10.0.0.2:8880"}
+OPEN_PORTS = {"tcp 9093", "tcp 9094", "udp 9094", "tcp 8880"}
 GUIDE = (ROOT / "docs/guides/install.md").read_text()
 VERSION = re.findall(r'TOCSIN_VERSION "(.*)"', (ROOT / "base/core/version.h").read_text())[0]
 MAINTAINER = 'The "Example" Team <packages@debian.example.org>'
@@ -115,18 +116,20 @@ class Booted(unittest.TestCase):
             return self.systemd and self.succeeds("systemctl is-active multi-user.target")
 
         wait_for("the boot", find_systemd, 120, every=0.5, alive=[boot])
-        self.sh("ip link add lan type veth peer name wan; ip link set wan up; ip link set lan up")
-        self.sh("ip addr add 10.0.0.1/24 dev lan")
+        self.sh("""ip netns add remote; ip link add lan type veth peer name wan netns remote
+                   ip addr add 10.0.0.1/24 dev lan; ip link set lan up
+                   ip -n remote addr add 10.0.0.9/24 dev wan; ip -n remote link set wan up; ip -n remote link set lo up""")
 
     def path(self, name):
         """The path under which the test reaches a file of the booted system."""
         return pathlib.Path(f"/proc/{self.systemd}/root{name}")
 
     def install(self, packages):
+        """dpkg gets no input, so it fails if it asks about a configuration file."""
         self.sh("rm -f /root/*.deb")
         for package in packages:
             shutil.copy(package, self.path("/root"))
-        self.sh("dpkg --force-confold --install /root/*.deb")
+        self.sh("dpkg --install /root/*.deb </dev/null")
 
     def sh(self, script):
         enter = ["nsenter", "--all", "--target", self.systemd, "env", "-i", "PATH=/usr/sbin:/usr/bin"]
@@ -144,6 +147,16 @@ class Booted(unittest.TestCase):
 
     def serves(self, unit, host="127.0.0.1"):
         return self.succeeds(f"systemctl is-active {unit}; curl --fail --silent --max-time 5 http://{host}:{ROUTES[unit]}")
+
+    def open_ports(self):
+        """The ports that listen outside loopback. Both servers must be running."""
+        self.assertEqual([unit for unit in ROUTES if not self.serves(unit)], [])
+        listeners = [line.split() for line in self.sh("ss -Hltun").splitlines()]
+        return {f"{words[0]} {words[4].split(':')[-1]}" for words in listeners if not words[4].startswith(("127.", "[::1]"))}
+
+    def post_from_another_machine(self, instance, host="10.0.0.1"):
+        alerts = json.dumps([{"labels": {"alertname": "DiskFull", "instance": instance}}])
+        return self.succeeds(f"ip netns exec remote curl --fail --max-time 5 --json '{alerts}' http://{host}:9093/api/v2/alerts")
 
     def property(self, unit, name):
         return self.sh(f"systemctl show --value --property={name} {unit}")
@@ -181,6 +194,8 @@ class Booted(unittest.TestCase):
         self.set_up_paging()
         self.fill_disk("db1")
         self.expect_pages("db1")
+        self.assertEqual(self.open_ports(), set())
+        self.assertFalse(self.post_from_another_machine("remote"))
 
 
 class Tarball(Booted):
@@ -256,6 +271,27 @@ class Upgrade(Booted):
         self.expect_pages("before", "after")
         self.assertIn("DiskFull", self.sh("amtool alert query --silenced instance=silenced"))
 
+    def test_unedited_flags_keep_their_ports(self):
+        self.install(self.old_packages)
+        self.set_up_paging()
+        ports = self.open_ports()
+        for before in "true", "true", "dpkg --remove tocsin-alertmanager tocsin-vmalert":
+            self.sh(before)
+            self.install(self.packages)
+            self.assertEqual(self.open_ports(), ports)
+        self.assertTrue(self.post_from_another_machine("remote"))
+        self.expect_pages("remote")
+        self.sh("dpkg --purge tocsin-alertmanager tocsin-vmalert")
+        self.install(self.packages)
+        self.assertEqual(self.open_ports(), set())
+
+    def test_edited_and_deleted_flags_stay_as_they_are(self):
+        self.install(self.old_packages)
+        edited = self.sh("rm /etc/default/alertmanager; echo '# mine' >>/etc/default/vmalert; cat /etc/default/vmalert")
+        self.install(self.packages)
+        self.assertEqual(self.sh("test ! -e /etc/default/alertmanager; cat /etc/default/vmalert"), edited)
+        self.assertEqual(self.open_ports(), OPEN_PORTS)
+
 
 class Systemd(Booted):
     @classmethod
@@ -271,6 +307,33 @@ class Systemd(Booted):
 
     def test_a_rule_pages_once(self):
         self.check_that_a_rule_pages_once()
+
+    def test_no_later_installation_opens_a_port(self):
+        for before in "true", "dpkg --remove tocsin-alertmanager tocsin-vmalert":
+            self.sh(before)
+            self.install(self.packages)
+            self.assertEqual(self.open_ports(), set())
+
+    def test_the_comments_lead_to_a_cluster_of_two_machines(self):
+        def follow_comments(unit, peer):
+            """Returns the changed file."""
+            comments, line = self.path(f"/usr/share/tocsin-{unit}/default/{unit}").read_text().split("ARGS=")
+            line = re.sub(r"-[\w.-]+=127\.0\.0\.1:\d+", re.findall(r"address below to (\S+)\.", comments)[0], line)
+            flags = "".join(f"{flag} " for flag in re.findall(r"--cluster\.peer=\S+", comments))
+            return "ARGS=" + line.replace('"', '"' + flags.replace("other.example.org", peer), 1)
+
+        self.set_up_paging()
+        for unit in ROUTES:
+            self.path(f"/etc/default/{unit}").write_text(follow_comments(unit, "10.0.0.9"))
+        self.sh("systemctl restart alertmanager vmalert")
+        self.assertEqual(self.open_ports(), OPEN_PORTS)
+        self.path("/root/flags").write_text(follow_comments("alertmanager", "10.0.0.1").replace("/var/lib/", "/root/"))
+        self.sh("systemd-run -p NetworkNamespacePath=/run/netns/remote -p EnvironmentFile=/root/flags alertmanager '$ARGS'")
+        wait_for("two peers", lambda: self.succeeds("amtool cluster show -o extended | grep 10.0.0.9:9094"), every=0.5)
+        self.assertTrue(self.post_from_another_machine("remote"))
+        self.expect_pages("remote")
+        self.install(self.packages)
+        self.assertEqual(self.open_ports(), OPEN_PORTS)
 
     def test_the_sample_s_watchdog_is_not_resent_while_the_datasource_is_down(self):
         self.sh("sed -i 's/interval: 1m/interval: 1s/' /etc/vmalert/first.yml")
@@ -324,7 +387,7 @@ class Systemd(Booted):
 
     def test_the_socket_recipe_and_a_purge(self):
         recipe = re.findall(r"`(systemctl .*)`", self.sh("cat /lib/systemd/system/alertmanager.socket"))[0]
-        self.sh(f"sed -i 's/^ARGS=\"/&--web.systemd-socket /' /etc/default/alertmanager; {recipe}")
+        self.sh(f"sed -i '/^ARGS/s/--web.listen-address=[^ ]*/--web.systemd-socket/' /etc/default/alertmanager; {recipe}")
         self.assertEqual(self.sh("""(for i in 1 2 3; do systemctl restart alertmanager; done; touch /root/done) &
                                     until [ -e /root/done ]; do curl --silent http://127.0.0.1:9093/-/ready >/dev/null ||
                                         [ $? != 7 ] || echo refused; done"""), "")

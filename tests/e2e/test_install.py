@@ -101,6 +101,7 @@ class Install(unittest.TestCase):
         address, data = f"127.0.0.1:{free_port()}", self.path("state")
         own = [f"--web.listen-address={address}", "--cluster.listen-address="]
         line = [a.replace("/var/lib/alertmanager", data) for a in self.command_line("alertmanager.service")]
+        line.remove("--web.listen-address=127.0.0.1:9093")
         self.run_process("by-default", line + own, address, "/-/ready").stop()
         self.assertTrue(os.path.exists(data + "/nflog"))
         # Without any flag for them, files are found from the unit's folder.
@@ -117,6 +118,7 @@ class Install(unittest.TestCase):
         line = [a.replace("/var/lib/vmalert", data) for a in self.command_line("vmalert.service")
                 if not a.startswith("-notifier.url")]
         self.assertIn("-rule.skipInvalidFiles", line)
+        line.remove("-httpListenAddr=127.0.0.1:8880")
         flags += ["-remoteWrite.url=http://127.0.0.1:1", f"-remoteWrite.tmpDataPath={data}/"]
         vmalert = self.run_process("vmalert", line + flags, address, "/health")
         groups = request("GET", address, "/api/v1/rules").json()["data"]["groups"]

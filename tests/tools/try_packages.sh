@@ -101,6 +101,7 @@ END
 start alertmanager 9093/-/ready
 alertmanager=$pid
 start vmalert 8880/health
+is "listeners outside loopback" "[$(ss -Hltun '( sport = 9093 or sport = 9094 or sport = 8880 ) and not src 127.0.0.1')]" "[]"
 is "rules" "$(curl -s localhost:8880/api/v1/rules)" "TargetDown"
 timeout 150 sh -c 'until grep -q Watchdog /tmp/told; do sleep 1; done' || true
 is "webhook" "$(cat /tmp/told)" "alertname=Watchdog"
@@ -117,6 +118,7 @@ start prometheus-alertmanager 9093/-/ready
 status=$(curl -s localhost:9093/api/v2/status)
 is "taken over: program" "$status" '"version":"0.35'
 is "taken over: configuration" "$status" "mine"
+is "taken over: port" "$(curl -s --noproxy '*' 10.0.0.1:9093/-/ready)" "OK"
 is "taken over: ARGS" "$(tr '\0' ' ' </proc/$pid/cmdline)" "mine.example.org"
 is "taken over: data" "$(amtool $url silence)" "kept"
 amtool $url silence add --author=me --comment=newer Load
