@@ -118,6 +118,15 @@ spec:
         prometheus.io/port: "9093"
         prometheus.io/scrape: "true"
     spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app: alertmanager
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       securityContext:
         fsGroup: 65534
         fsGroupChangePolicy: OnRootMismatch

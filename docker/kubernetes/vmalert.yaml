@@ -97,6 +97,15 @@ spec:
         prometheus.io/port: "8880"
         prometheus.io/scrape: "true"
     spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app: vmalert
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       securityContext:
         fsGroup: 65534
         runAsGroup: 65534

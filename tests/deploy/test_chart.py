@@ -135,6 +135,14 @@ class Chart(unittest.TestCase):
         self.assertEqual(objects["RoleBinding", "r-vmalert"]["subjects"][0]["name"], "own")
         self.assertNotIn("runAsUser", spec["securityContext"])
 
+    def test_pods_are_spread_over_nodes_that_have_no_zone(self):
+        objects = render(*REQUIRED)
+        for kind, name in ("StatefulSet", "r-alertmanager"), ("Deployment", "r-vmalert"):
+            anti_affinity = pod(objects[kind, name])["affinity"]["podAntiAffinity"]
+            preference, = anti_affinity["preferredDuringSchedulingIgnoredDuringExecution"]
+            self.assertEqual(preference["podAffinityTerm"],
+                             {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": name}}})
+
     def test_new_files_are_checked_before_any_change(self):
         objects = render(REQUIRED[1], values={
             "alertmanager": {"config": "route: {}", "extraArgs": ["--enable-feature=classic-mode", "--config.expand-env"]},

@@ -151,6 +151,11 @@ topologySpreadConstraints:
 {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
 - {maxSkew: 1, topologyKey: {{ . }}, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: {{ $name }}}}}
 {{- end }}
+{{- /* The scheduler ignores both constraints on nodes without a zone label. The anti-affinity spreads the pods there too. */}}
+affinity:
+  podAntiAffinity:
+    preferredDuringSchedulingIgnoredDuringExecution:
+    - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: {{ $name }}}}}}
 {{- end }}
 
 {{/* Without `containers` and `volumes`, to which the next two add those of podSpec. Also takes "lastInitContainer". */}}
