@@ -21,6 +21,7 @@ ROUTES = {"alertmanager": "9093/-/ready", "vmalert": "8880/-/ready"}
 CONFIGURATIONS = {"alertmanager": "/etc/alertmanager/alertmanager.yml", "vmalert": "/etc/vmalert/first.yml"}
 LISTEN_FLAGS = {"alertmanager": "--web.listen-address=10.0.0.2:9093", "vmalert": "-httpListenAddr=10.0.0.2:8880"}
 OPEN_PORTS = {"tcp 9093", "tcp 9094", "udp 9094", "tcp 8880"}
+LAST_RELEASE_WITH_OPEN_PORTS = "6c9f68c"  # 0.5.0
 GUIDE = (ROOT / "docs/guides/install.md").read_text()
 VERSION = re.findall(r'TOCSIN_VERSION "(.*)"', (ROOT / "base/core/version.h").read_text())[0]
 MAINTAINER = 'The "Example" Team <packages@debian.example.org>'
@@ -45,11 +46,11 @@ def make_packages(test, build, *options):
     return sorted(folder.glob("*.deb"))
 
 
-def make_tree(name, packages):
+def make_tree(name, packages, *more):
     """This machine's Debian release with systemd, the tests' tools, and the packages' dependencies."""
     depends = {re.split(r"[ (]", one.strip())[0] for p in packages for one in run("dpkg-deb", "--field", p, "Depends").split(",")}
     release = re.findall(r"VERSION_CODENAME=(\w+)", pathlib.Path("/etc/os-release").read_text())[0]
-    return debian_tree(name, release, list(depends | {"systemd", "dbus", "curl", "iproute2"}))
+    return debian_tree(name, release, list(depends | {"systemd", "dbus", "curl", "iproute2", *more}))
 
 
 def first_child(pid):
@@ -124,12 +125,12 @@ class Booted(unittest.TestCase):
         """The path under which the test reaches a file of the booted system."""
         return pathlib.Path(f"/proc/{self.systemd}/root{name}")
 
-    def install(self, packages):
+    def install(self, packages, options="--force-confold"):
         """dpkg gets no input, so it fails if it asks about a configuration file."""
         self.sh("rm -f /root/*.deb")
         for package in packages:
             shutil.copy(package, self.path("/root"))
-        self.sh("dpkg --install /root/*.deb </dev/null")
+        self.sh(f"dpkg {options} --install /root/*.deb </dev/null")
 
     def sh(self, script):
         enter = ["nsenter", "--all", "--target", self.systemd, "env", "-i", "PATH=/usr/sbin:/usr/bin"]
@@ -152,11 +153,12 @@ class Booted(unittest.TestCase):
         """The ports that listen outside loopback. Both servers must be running."""
         self.assertEqual([unit for unit in ROUTES if not self.serves(unit)], [])
         listeners = [line.split() for line in self.sh("ss -Hltun").splitlines()]
-        return {f"{words[0]} {words[4].split(':')[-1]}" for words in listeners if not words[4].startswith(("127.", "[::1]"))}
+        ports = {f"{words[0]} {words[4].split(':')[-1]}" for words in listeners if not words[4].startswith(("127.", "[::1]"))}
+        return ports - {"tcp 8080"}  # the test's webhook
 
-    def post_from_another_machine(self, instance, host="10.0.0.1"):
+    def post_from_another_machine(self, instance):
         alerts = json.dumps([{"labels": {"alertname": "DiskFull", "instance": instance}}])
-        return self.succeeds(f"ip netns exec remote curl --fail --max-time 5 --json '{alerts}' http://{host}:9093/api/v2/alerts")
+        return self.succeeds(f"ip netns exec remote curl --fail --json '{alerts}' http://10.0.0.1:9093/api/v2/alerts")
 
     def property(self, unit, name):
         return self.sh(f"systemctl show --value --property={name} {unit}")
@@ -271,14 +273,22 @@ class Upgrade(Booted):
         self.expect_pages("before", "after")
         self.assertIn("DiskFull", self.sh("amtool alert query --silenced instance=silenced"))
 
+
+class UpgradeWithOpenPorts(Booted):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.old_packages = make_packages(cls, release_build(LAST_RELEASE_WITH_OPEN_PORTS))
+        cls.packages = make_packages(cls, release_build())
+        cls.tree = make_tree("systemd", cls.old_packages + cls.packages)
+
     def test_unedited_flags_keep_their_ports(self):
         self.install(self.old_packages)
         self.set_up_paging()
-        ports = self.open_ports()
         for before in "true", "true", "dpkg --remove tocsin-alertmanager tocsin-vmalert":
             self.sh(before)
             self.install(self.packages)
-            self.assertEqual(self.open_ports(), ports)
+            self.assertEqual(self.open_ports(), OPEN_PORTS)
         self.assertTrue(self.post_from_another_machine("remote"))
         self.expect_pages("remote")
         self.sh("dpkg --purge tocsin-alertmanager tocsin-vmalert")
@@ -288,9 +298,26 @@ class Upgrade(Booted):
     def test_edited_and_deleted_flags_stay_as_they_are(self):
         self.install(self.old_packages)
         edited = self.sh("rm /etc/default/alertmanager; echo '# mine' >>/etc/default/vmalert; cat /etc/default/vmalert")
-        self.install(self.packages)
+        self.install(self.packages, options="")
         self.assertEqual(self.sh("test ! -e /etc/default/alertmanager; cat /etc/default/vmalert"), edited)
         self.assertEqual(self.open_ports(), OPEN_PORTS)
+
+
+class BesideDebiansPackage(Booted):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.packages = make_packages(cls, release_build())
+        cls.tree = make_tree("systemd-beside", cls.packages, "prometheus-alertmanager")
+
+    def test_senders_get_through_after_each_of_the_guide_s_steps(self):
+        self.sh("systemctl restart prometheus-alertmanager")  # It has failed at boot, when the machine had no address.
+        self.install(self.packages)
+        move, = re.findall(r"(?ms)^```\n(sudo sed .*?)^```", GUIDE)
+        for step in "true", "alertmanager-takeover", move.replace("sudo ", ""):
+            self.sh(step)
+            wait_for(f"an accepted alert after {step}", lambda: self.post_from_another_machine("remote"), every=0.5)
+        self.assertEqual(self.open_ports(), OPEN_PORTS - {"tcp 8880"})
 
 
 class Systemd(Booted):
