@@ -3,7 +3,7 @@
 
 Each story below has a namespace of its own, and uses the real timers. A new alert begins every 30 s, with a name and therefore
 a group of its own. Each of those alerts must page, a silenced alert must never page, and no site may get another site's alert.
-Duplicates are printed for each step. They fail a story unless the step adds or removes the gossip key.
+Duplicates are printed for each step. They fail a story unless the step splits the cluster or loses its state.
 """
 
 import base64
@@ -104,8 +104,9 @@ class Site:
         path.write_text(yaml.safe_dump_all(resources))
 
     def former_config(self):
-        return {"route": {"receiver": "team", "group_by": ["alertname"]},
-                "receivers": [{"name": "team", "webhook_configs": [{"url": self.sink.url(f"{self.name}-pager")}]}]}
+        """The alerts have the same route and receiver as in the production files. Otherwise all would be notified again."""
+        return {"route": {"receiver": "pager", "group_by": ["alertname"], "routes": [{"receiver": "pager"}]},
+                "receivers": [{"name": "pager", "webhook_configs": [{"url": self.sink.url(f"{self.name}-pager")}]}]}
 
     def install_upstream(self, kind, replicas):
         """Alertmanagers without volumes, and vmalerts that post to them."""
@@ -262,7 +263,7 @@ def victoriametrics_running(site):
     for index, name in enumerate(("pods", "storage")):
         with site.step(name, alertmanager=3):
             site.follow("production.md", "Steps with the VictoriaMetrics operator", index)
-    with site.step("file", may_duplicate=True, alertmanager=3, vmalert=2):
+    with site.step("file", alertmanager=3, vmalert=2):
         site.follow("production.md", "Steps with the VictoriaMetrics operator", 2)
     site.wait_heartbeat()
     with site.step("back", may_duplicate=True, alertmanager=3, vmalert=2):

@@ -2,6 +2,8 @@
 # Step 2 of 3 for a running VMAlertmanager. docs/guides/production.md has the commands, under "A running installation".
 # Do not combine it with step 1: the operator never finishes a change that adds both a replica and storage.
 spec:
+  # The pods encrypt their gossip, but still accept clear text. Leave this line out if you have left it out in step 1.
+  extraArgs: {cluster.encryption-key-file: /etc/vm/secrets/gossip/step2}
   storage:
     volumeClaimTemplate:
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
