@@ -2,7 +2,7 @@
 // One field for words and matchers. Words count while they are typed; matchers become chips with Enter,
 // and until then the field says what it makes of them. Names and values of firing alerts are offered.
 import * as api from "./api.js";
-import { h } from "./dom.js";
+import { h, redraw } from "./dom.js";
 import { ANY_STATE } from "./links.js";
 import { Remote } from "./live.js";
 import { printMatcher, sameMatcher, withMatchers } from "./matchers.js";
@@ -19,6 +19,9 @@ import { figure } from "./words.js";
 const OFFERS_MAX = 8, NAMES_MAX = 3;
 const TYPING_MS = 150;
 
+/** The labels of firing alerts, with the values that contain `value`. */
+const askForLabels = async (value = "") => (await api.survey(ANY_STATE, { limit: 0, value })).labels;
+
 /** @param {Matcher} m */
 export const matcherText = (m) => [h("span.soft", null, m.name + m.op), m.value || '""'];
 
@@ -34,9 +37,8 @@ export class FilterBox {
     #timer = 0;
     /** @type {Set<string>} */ #names = new Set();
     #facets = new Remote(async () => {
-        const ask = async (value = "") => (await api.survey(ANY_STATE, { limit: 0, value })).labels;
-        this.#names = this.#names.size ? this.#names : new Set((await ask()).map((facet) => facet.name));
-        return ask(this.#understood().last.word);
+        await this.#learnNames();
+        return askForLabels(this.#understood().last.word);
     });
 
     /** @param {{ id: string, label: string, placeholder: string, hasWords?: boolean, isLiteral?: boolean, hasFocus?: boolean,
@@ -53,10 +55,15 @@ export class FilterBox {
         }
     }
 
+    async #learnNames() {
+        this.#names = this.#names.size ? this.#names : new Set((await askForLabels()).map((facet) => facet.name));
+    }
+
     #understood() {
-        const found = understand(this.text, this.options);
+        const { hasWords, isLiteral } = this.options;
+        const found = understand(this.text, { isLiteral, names: hasWords ? this.#names : undefined });
         const named = found.words.map((value) => ({ name: "alertname", op: "=", value }));
-        return this.options.hasWords ? found : { ...found, words: [], matchers: [...named, ...found.matchers] };
+        return hasWords ? found : { ...found, words: [], matchers: [...named, ...found.matchers] };
     }
 
     /** With those that are typed and no chips yet. */
@@ -81,18 +88,24 @@ export class FilterBox {
         this.#report(true);
     }
 
+    /** Whether "env: prod" is a matcher depends on the labels' names, which may have to be fetched first. @param {() => void} then */
+    #whenUnderstood(then) {
+        const needsNames = this.options.hasWords && !this.#names.size && this.text.includes(":");
+        return needsNames ? this.#learnNames().then(then, then) : then();
+    }
+
     /** @param {string} text */
     #type(text) {
         this.text = text;
         this.#chosen = -1;
         this.#isOffering = text !== "";
         window.clearTimeout(this.#timer);
-        this.#timer = window.setTimeout(() => {
+        this.#timer = window.setTimeout(() => this.#whenUnderstood(() => {
             if (document.getElementById(this.options.id)) { // or the page was left
                 this.#report(false);
                 this.#facets.load();
             }
-        }, TYPING_MS);
+        }), TYPING_MS);
     }
 
     /** @param {Matcher} m @param {boolean} isEdited it goes back into the field */
@@ -113,7 +126,7 @@ export class FilterBox {
             .flatMap(({ name, values: all }) => all.map(({ value, count }) => ({ matcher: { name, op, value }, count })))
             .filter((offer) => has(offer.matcher.value) && !this.matchers.some((m) => sameMatcher(m, offer.matcher)));
         return [...names.map((name) => ({ matcher: { name, op, value: "" }, count: 0, isName: true })),
-            ...values.sort((a, b) => b.count - a.count)].slice(0, OFFERS_MAX);
+            ...values.sort((a, b) => (word ? a.matcher.value.length - b.matcher.value.length : 0) || b.count - a.count)].slice(0, OFFERS_MAX);
     }
 
     /** @param {Offer} offer */
@@ -136,7 +149,7 @@ export class FilterBox {
         } else if ((key === "ArrowDown" || key === "ArrowUp") && offers.length) {
             this.#chosen = (key === "ArrowDown" ? this.#chosen + 1 : Math.max(this.#chosen, 0) + offers.length - 1) % offers.length;
         } else if (key === "Enter" || (key === "Tab" && offer)) {
-            offer ? this.#take(offer) : this.commit();
+            offer ? this.#take(offer) : this.#whenUnderstood(() => { this.commit(); redraw(); });
         } else if (key === "Backspace" && !this.text && this.matchers.length) {
             this.#remove(this.matchers[this.matchers.length - 1], true);
         } else if (key === "Escape") {

@@ -15,7 +15,7 @@ const BUCKETS_MAX = 48, BUCKET_MS_MIN = 1000;
 const BAR_PX = 72, BAR_PX_MIN = 3;
 const NIGHT_BEGINS = -2 * HOUR, NIGHT_ENDS = 8 * HOUR; // from midnight
 
-/** A range that ends now is widened to whole buckets, so its bars stay in place.
+/** A range that ends now reaches to the end of its last bucket, so that its bars keep their width.
  * @param {RangeText} text @returns {Range & { buckets: number }} */
 export function resolveRange(text) {
     const now = time.now(), to = time.readPast(text.to) || now, start = time.readPast(text.from);
@@ -24,8 +24,8 @@ export function resolveRange(text) {
     if (text.to) {
         return { from, to, buckets: Math.ceil((to - from) / step) };
     }
-    const first = time.floor(from, step), buckets = Math.floor((to - first) / step) + 1;
-    return { from: first, to: first + buckets * step, buckets };
+    const buckets = Math.floor((to - from) / step) + 1;
+    return { from, to: from + buckets * step, buckets };
 }
 
 /** @param {number} from @param {number} to @returns {RangeText} */
@@ -58,7 +58,7 @@ export class RangePicker {
     #submit() {
         const isOpen = /^(now)?$/i.test(this.typed.to.trim());
         const from = time.readPast(this.typed.from.trim() || this.#range.from);
-        const to = isOpen ? time.now() : time.readPast(this.typed.to, from);
+        const to = isOpen ? time.now() : from && time.readPastEnd(this.typed.to, from);
         this.problem = Number.isNaN(from + to) ? "Try “02:00”, “yesterday 22:00”, “3h” or “2030-01-31 22:00”."
             : from >= to ? "The start must be before the end." : "";
         return this.problem || this.onChange({ from: time.iso(from), to: isOpen ? "" : time.iso(to) });

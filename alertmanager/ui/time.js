@@ -10,7 +10,8 @@ import { age, DAY, HOUR, MINUTE } from "./words.js";
 export const WEEKDAYS = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"];
 
 const NEAR_DAYS = ["yesterday", "today", "tomorrow"];
-const MORNING = 9 * HOUR; // of a day that is named without a time
+const MONTHS = "january february march april may june july august september october november december".split(" ");
+const MORNING = 9 * HOUR; // of a coming day that is named without a time
 const LATEST = Date.UTC(2200, 0);
 
 /** @type {[RegExp, number][]} */
@@ -126,41 +127,63 @@ function readClock(text) {
     return ms <= DAY && !(half && Number(hours) > 12) ? ms : NaN;
 }
 
-/** "2027-01-04 9:00", "tomorrow", "monday 9:00", "17:30": the last two are the next such after `base`.
- * @param {string} text @param {number} base a wall time, like the result */
-function readWall(text, base) {
-    const [, date, name, rest] = /^(?:(\d{4}-\d\d-\d\d)t?|(?!noon|midnight|morning)([a-z]{3,}))?,? ?(?:at )?(.*)$/.exec(text) ?? [];
-    const ms = rest ? readClock(rest) : date ? 0 : MORNING;
-    if (date) {
-        return new Date(date).toJSON()?.startsWith(date) ? Date.parse(date) + ms : NaN;
+/** The days that "2027-01-04", "tomorrow", "monday", "mon 4 jan" or "" may mean, as wall times in ascending order.
+ * @param {string} text @param {number} base the wall time around which to look */
+function readDays(text, base) {
+    if (/^\d{4}-/.test(text)) {
+        return new Date(text).toJSON()?.startsWith(text) ? [Date.parse(text)] : [];
     }
-    if (NEAR_DAYS.includes(name)) {
-        return midnight(toWall(now())) + (NEAR_DAYS.indexOf(name) - 1) * DAY + ms;
+    if (NEAR_DAYS.includes(text)) {
+        return [midnight(toWall(now())) + (NEAR_DAYS.indexOf(text) - 1) * DAY];
     }
-    if (!name && /^\d*$/.test(rest)) { // two hours, or two o'clock?
-        return NaN;
-    }
-    const days = Array.from({ length: 8 }, (_, i) => midnight(base) + i * DAY);
-    return (days.find((start) => start + ms > base &&
-        WEEKDAYS[new Date(start).getUTCDay()].toLowerCase().startsWith(name ?? "")) ?? NaN) + ms;
+    const [, weekday = "", date, name, year] = /^([a-z]*),? ?(?:(\d+) ([a-z]+) ?(\d*))?$/.exec(text) ?? [];
+    const month = MONTHS.findIndex((full) => full.startsWith(name)), baseYear = new Date(base).getUTCFullYear();
+    const days = !date ? Array.from({ length: 15 }, (_, i) => midnight(base) + (i - 7) * DAY)
+        : (year ? [Number(year)] : [baseYear - 1, baseYear, baseYear + 1]).map((y) => Date.UTC(y, month, Number(date)))
+            .filter((wall) => new Date(wall).getUTCMonth() === month);
+    return days.filter((wall) => WEEKDAYS[new Date(wall).getUTCDay()].toLowerCase().startsWith(weekday));
 }
 
-/** Any of those, "now", or RFC 3339 with a zone of its own.
- * @param {string} typed @param {number} base from where durations and weekdays count */
-export function readMoment(typed, base) {
-    const text = typed.trim().toLowerCase().replace(/\s+/g, " ").replace(/^((until|till|for|in|at|on|from|next) )+/, "");
-    const wall = readWall(text, toWall(base));
-    const moment = text === "now" ? now()
-        : /^\d{4}-.*:\d\d(\.\d+)?(z|[+-]\d\d:?\d\d)$/.test(text) ? Date.parse(text.toUpperCase())
-            : Number.isNaN(wall) ? base + readDuration(text) : fromWall(wall);
-    return moment < LATEST ? moment : NaN;
+const DAY_AND_CLOCK = new RegExp("^(\\d{4}-\\d\\d-\\d\\d|(?:[a-z]{3,},? )?\\d\\d? (?:" + MONTHS.map((name) => name.slice(0, 3)).join("|") +
+    ")[a-z]*(?: \\d{4})?|(?!noon|midnight|morning)[a-z]{3,})?t?,? ?(?:at )?(.*)$");
+
+/** Reads a day, a time of day or both, as the pages write them too; or "now", a duration, or RFC 3339 with a zone of its own.
+ * @param {string} typed
+ * @param {{ base: number, isPast: boolean, dayAlone?: number }} how Where the text fits several days, the first after `base` is taken, or
+ *     with `isPast` the last before it. Durations count from `base` too. `dayAlone` is the time of a day that is named without one. */
+function read(typed, { base, isPast, dayAlone }) {
+    const whole = typed.trim().toLowerCase().replace(/\s+/g, " ").replace(`, ${zoneName().toLowerCase()}`, "").replace(/, after .*/, "");
+    const text = whole.replace(/^((until|till|for|in|at|on|from|next) )+/, "");
+    if (text === "now") {
+        return now();
+    }
+    if (/^\d{4}-.*:\d\d(\.\d+)?(z|[+-]\d\d:?\d\d)$/.test(text)) {
+        return Date.parse(text.toUpperCase());
+    }
+    const [, dayText = "", rest] = DAY_AND_CLOCK.exec(text) ?? [];
+    const ms = rest ? readClock(rest) : dayAlone ?? (/^\d{4}-/.test(dayText) ? 0 : MORNING);
+    if (!dayText && (Number.isNaN(ms) || /^\d*$/.test(rest))) { // "2" alone may be two hours or two o'clock
+        return base + (isPast ? -1 : 1) * readDuration(text);
+    }
+    const wall = toWall(base), days = readDays(dayText, wall);
+    // On a Tuesday, "next Tuesday 22:00" is not tonight.
+    const isAhead = (/** @type {number} */ start) => (dayText && /\bnext /.test(whole) ? start : start + ms) > wall;
+    const found = days.length === 1 ? days[0] : isPast ? days.filter((start) => !isAhead(start)).at(-1) : days.find(isAhead);
+    return Number.isNaN((found ?? NaN) + ms) ? NaN : fromWall(Number(found) + ms);
 }
 
-/** The same for the past: a duration counts back from now. A time of day or a weekday is the latest such, or the first after `after`.
- * @param {string} typed @param {number} [after] */
-export function readPast(typed, after) {
-    const text = typed.trim().toLowerCase().replace(/ ago$/, ""), ago = readDuration(text);
-    const isWeekday = WEEKDAYS.some((name) => text.startsWith(name.slice(0, 3).toLowerCase()));
-    const moment = Number.isNaN(ago) ? readMoment(text, after || now() - (isWeekday ? 7 * DAY : DAY)) : now() - ago;
-    return moment > 0 ? moment : NaN;
+/** @param {number} moment */
+const ifPlausible = (moment) => (moment > 0 && moment < LATEST ? moment : NaN);
+
+/** A coming time. @param {string} typed @param {number} base from where durations and weekdays count */
+export const readMoment = (typed, base) => ifPlausible(read(typed, { base, isPast: false }));
+
+/** The start of a past range: a duration counts back from now, and a day begins at midnight. @param {string} typed */
+export const readPast = (typed) => ifPlausible(read(typed.replace(/ ago\s*$/i, ""), { base: now(), isPast: true, dayAlone: 0 }));
+
+/** The end of a past range: a time of day or a weekday is the first after `start`, and a day is included whole.
+ * @param {string} typed @param {number} start */
+export function readPastEnd(typed, start) {
+    const isDuration = !Number.isNaN(readDuration(typed.trim().toLowerCase().replace(/ ago$/, "")));
+    return isDuration ? readPast(typed) : ifPlausible(read(typed, { base: start, isPast: false, dayAlone: DAY }));
 }

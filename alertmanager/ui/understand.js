@@ -23,7 +23,8 @@ function bare(text) {
         return text;
     }
     try {
-        return unquote(text);
+        // Nobody types a backspace: \b is the word boundary of a regular expression.
+        return unquote(text.replace(/\\./g, (escape) => (escape === "\\b" ? "\\\\b" : escape)));
     } catch {
         return text.slice(1).replace(/["'`“”’]$/, "");
     }
@@ -40,14 +41,20 @@ function matcher(name, sign, written, isLiteral) {
 }
 
 /** `last` is the term that is still being typed, and where it begins.
- * @param {string} text @param {{ isLiteral?: boolean }} [how] isLiteral: * and | mean themselves
+ * @param {string} text @param {{ isLiteral?: boolean, names?: Set<string> }} [how] isLiteral: * and | mean themselves.
+ *     If `names` is given, a colon makes a matcher only after one of these labels, so that "error: timeout" stays two words.
  * @returns {{ matchers: Matcher[], words: string[], last: { at: number, word: string, matcher?: Matcher } }} */
-export function understand(text, { isLiteral = false } = {}) {
+export function understand(text, { isLiteral = false, names } = {}) {
     /** @type {ReturnType<typeof understand>} */
     const found = { matchers: [], words: [], last: { at: text.length, word: "" } };
     for (const term of text.matchAll(TERM)) {
         const [whole, name, sign, value] = term;
-        const m = sign ? matcher(bare(name), sign, value, isLiteral) : undefined, word = m?.value ?? bare(whole);
+        const isProse = sign === ":" && names?.has(bare(name)) === false;
+        const m = sign && !isProse ? matcher(bare(name), sign, value, isLiteral) : undefined;
+        const word = m?.value ?? bare(isProse ? value : whole);
+        if (isProse) {
+            found.words.push(bare(name));
+        }
         m ? found.matchers.push(m) : word && found.words.push(word);
         if (term.index + whole.length === text.length) {
             found.last = { at: term.index, word, matcher: m };

@@ -37,7 +37,7 @@ endfunction()
 
 tocsin_end_to_end(e2e APART clusters)
 # Two browsers run at a time. Their tests wait for each other, so they start first.
-set_tests_properties(e2e_ui e2e_ui_live e2e_ui_large e2e_other_sites e2e_messages PROPERTIES
+set_tests_properties(e2e_ui e2e_ui_live e2e_ui_large e2e_ui_typing e2e_other_sites e2e_messages PROPERTIES
   RESOURCE_LOCK first_browser COST 200)
 set_tests_properties(e2e_ui_walks e2e_ui_on_call e2e_ui_ack_link e2e_vmalert_ui PROPERTIES
   RESOURCE_LOCK second_browser COST 200)

@@ -48,6 +48,7 @@ void alerts_view_init(struct alerts_view *s, struct am *am, const struct api_que
     const struct url_params *p = &s->query.params;
     search_init(&s->words, p, S("word"), &s->query.mem);
     search_init(&s->value, p, S("value"), &s->query.mem);
+    s->labels.is_completing = s->value.count > 0;
     str severity = url_param_first(p, S("severity"), NULL);
     while (s->severity < SEVERITIES && !str_eq(severity, severity_str(s->severity)))
         s->severity++;

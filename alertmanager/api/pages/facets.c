@@ -51,18 +51,20 @@ void facets_count(struct facets *f, str name, str value)
         count_in(f, &facet->values, FACET_VALUES_MAX, sizeof(struct counted), value);
 }
 
-static bool goes_before(const struct counted *a, const struct counted *b)
+static bool goes_before(const struct facets *f, const struct counted *a, const struct counted *b)
 {
+    if (f->is_completing && a->text.n != b->text.n)
+        return a->text.n < b->text.n;
     return a->count != b->count ? a->count > b->count : str_cmp(a->text, b->text) < 0;
 }
 
-static void put_values(struct json_writer *w, const struct facet *facet)
+static void put_values(struct json_writer *w, const struct facets *f, const struct facet *facet)
 {
     const struct counted *top[FACET_VALUES_SHOWN_MAX + 1];
     size_t count = 0;
     map_each (const struct counted, value, &facet->values) {
         size_t at = count;
-        for (; at > 0 && goes_before(value, top[at - 1]); at--)
+        for (; at > 0 && goes_before(f, value, top[at - 1]); at--)
             top[at] = top[at - 1];
         top[at] = value;
         count += count < FACET_VALUES_SHOWN_MAX;
@@ -85,7 +87,7 @@ void json_put_facets(struct json_writer *w, const struct facets *f)
         json_member_str(w, "name", facet->name.text);
         json_member_u64(w, "count", facet->name.count);
         json_member_u64(w, "kinds", facet->values.count);
-        put_values(w, facet);
+        put_values(w, f, facet);
         json_object_end(w);
     }
     json_array_end(w);

@@ -14,8 +14,10 @@
 #define FACET_VALUE_BYTES_MAX  256
 #define FACET_VALUES_SHOWN_MAX 12
 
-struct facets { // initialize the seed, and zero the rest
+struct facets { // initialize the first two members, and zero the rest
     uint64_t seed;
+    // The values complete a typed text, so short ones come first: "node-1" before "node-10".
+    bool is_completing;
     struct map names;
     struct arena mem;
 };
@@ -24,5 +26,5 @@ void facets_done(struct facets *f);
 void facets_count(struct facets *f, str name, str value);
 
 // Writes [{"name", "count", "kinds", "values": [{"value", "count"}]}], with the most frequent
-// values first.
+// values first, or the shortest.
 void json_put_facets(struct json_writer *w, const struct facets *f);
