@@ -8,19 +8,37 @@
 /** What lies between one heading and the next. The first section of a page has the title as its heading.
  * @typedef {{ path: string, title: string, heading: string, anchor: string, blocks: Block[] }} Section */
 
-/** `block` is the section's best match.
- * @typedef {{ section: Section, block: Block | undefined, score: number }} Hit */
+/** `block` is the section's best match for `terms`.
+ * @typedef {{ section: Section, terms: string[], block: Block | undefined, score: number }} Hit */
 
 const TERMS_MAX = 8;
 const WEIGHTS = { heading: 3, title: 2, name: 3, text: 1 };
 const EXCERPT_LENGTH = 170, EXCERPT_LEAD = 50; // characters in all, and before the first match
 
+const FILLER = /^(a|an|the|i|my|me|we|our|is|are|was|were|be|being|do|does|did|get|gets|got|getting|how|why|to|of|in|it)$/;
+const NEGATION = /^(no|not|never|missing|missed|lost|cannot|\w+n't|(do|does|did|is|was|wo)nt)$/;
+const DELIVERY = /^(sen[dt]|fir(e|ing)|notif|pag(e|ing)|receive[ds]?$|receiving|arriv|deliver|trigger|message)/;
+
 /** Drops the punctuation around a flag or key, so `--cluster.peer=` and `group_wait:` match in any spelling.
  * @param {string} word */
 const bare = (word) => word.replace(/^[-.`"']+|[=:,.?`"']+$/g, "");
 
-/** @param {string} query */
-export const termsOf = (query) => query.toLowerCase().split(/[\s=]+/).map(bare).filter(Boolean).slice(0, TERMS_MAX);
+/** Words such as "a" count only if the query has no others. @param {string} query */
+export function termsOf(query) {
+    const words = query.toLowerCase().replaceAll("’", "'").split(/[\s=]+/).map(bare).filter(Boolean);
+    const meaningful = words.filter((word) => !FILLER.test(word));
+    return (meaningful.length ? meaningful : words).slice(0, TERMS_MAX);
+}
+
+/** People say "not sent", "didn't fire" or "missing page" where the manual says "not notified".
+ * Returns the terms as they were typed, and in the manual's words if they ask for that.
+ * @param {string[]} terms */
+function wordingsOf(terms) {
+    const others = terms.filter((term) => !NEGATION.test(term) && !DELIVERY.test(term) && !/^alert(s|manager)?$/.test(term));
+    const isNegated = terms.some((term) => NEGATION.test(term));
+    const isAboutDelivery = terms.some((term) => DELIVERY.test(term) || /^alerts?$/.test(term));
+    return isNegated && isAboutDelivery ? [terms, [...others, "not", "notified"]] : [terms];
+}
 
 /** @param {Element} element */
 const textOf = (element) => (element.textContent ?? "").replace(/\s+/g, " ").trim();
@@ -81,21 +99,27 @@ export function match(section, terms) {
             [block, best] = [candidate, score];
         }
     }
-    return { section, block, score: best + WEIGHTS.heading * qualityOfAll(heading, terms) + WEIGHTS.title * qualityOfAll(title, terms) };
+    const score = best + WEIGHTS.heading * qualityOfAll(heading, terms) + WEIGHTS.title * qualityOfAll(title, terms);
+    return { section, terms, block, score: score / terms.length };
 }
 
 /** Returns the hits, best first; equal hits keep the order of `sections`.
  * @param {Section[]} sections @param {string[]} terms @param {(path: string) => number} weightOf @returns {Hit[]} */
 export function search(sections, terms, weightOf) {
     const rank = (/** @type {Hit} */ hit) => hit.score * weightOf(hit.section.path);
-    return sections.flatMap((section) => match(section, terms) ?? []).sort((a, b) => rank(b) - rank(a));
+    const byRank = (/** @type {Hit} */ a, /** @type {Hit} */ b) => rank(b) - rank(a);
+    const wordings = wordingsOf(terms);
+    return sections.flatMap((section) => wordings.flatMap((wording) => match(section, wording) ?? []).sort(byRank)[0] ?? []).sort(byRank);
 }
+
+/** A short word is marked only where it stands alone, and not inside of other words. @param {string} term */
+const patternOf = (term) => (/^[a-z]{1,3}$/.test(term) ? `(?<![a-z])${term}(?![a-z])` : term.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
 
 /** Returns the text around the first match, in pieces. The pieces with an odd index are the matches.
  * @param {Block} block @param {string[]} terms */
 export function excerpt({ text }, terms) {
     const longestFirst = [...terms].sort((a, b) => b.length - a.length);
-    const pattern = new RegExp(`(${longestFirst.map((term) => term.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")).join("|")})`, "i");
+    const pattern = new RegExp(`(${longestFirst.map(patternOf).join("|")})`, "i");
     const first = text.search(pattern);
     const start = first > EXCERPT_LEAD ? text.lastIndexOf(" ", first - EXCERPT_LEAD) + 1 : 0;
     const end = text.indexOf(" ", start + EXCERPT_LENGTH);

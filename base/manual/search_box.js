@@ -51,8 +51,8 @@ function make(tag, ...children) {
     return element;
 }
 
-/** @param {Hit} hit @param {string[]} terms */
-function viewHit({ section, block = section.blocks[0] }, terms) {
+/** @param {Hit} hit */
+function viewHit({ section, terms, block = section.blocks[0] }) {
     const { path, title, heading, anchor } = section;
     const link = make("a", make("small", parts.get(path)?.name ?? ""), make("b", heading === title ? title : `${title} › ${heading}`),
         make("span", ...(block ? excerpt(block, terms) : []).map((piece, i) => i % 2 ? make("mark", piece) : piece)));
@@ -75,10 +75,9 @@ async function update() {
             status.textContent = "Loading…";
         }
         const sections = await (loading ??= load());
-        const terms = termsOf(input.value);
-        const hits = search(sections, terms, (path) => parts.get(path)?.weight ?? 1);
+        const hits = search(sections, termsOf(input.value), (path) => parts.get(path)?.weight ?? 1);
         status.textContent = describe(hits.length);
-        list.replaceChildren(...hits.slice(0, RESULTS_MAX).map((hit) => viewHit(hit, terms)));
+        list.replaceChildren(...hits.slice(0, RESULTS_MAX).map(viewHit));
     } catch (error) {
         loading = undefined; // the next key retries
         status.textContent = "The search could not load the manual: " + error.message;

@@ -156,6 +156,25 @@ class InABrowser(unittest.TestCase):
         page.wait("location.pathname.endsWith('/guides/slack.md')")
         self.assertEqual(page.problems(), [])
 
+    def test_a_missing_page_in_the_readers_words(self):
+        page = self.open(self.roots[0])
+        for query in ("alert not sent", "alert didn't fire", "missing notification", "I didn’t get a page", "no alerts",
+                      "alertmanager is not sending notifications", "notification never arrived"):
+            self.assertEqual(self.search(page, query)[0], "guides/troubleshooting.md#why-was-i-not-notified", query)
+        for query, words in (("create a silence", {"create", "silence"}), ("a", {"a"})):
+            self.search(page, query)
+            self.assertEqual(set(page.evaluate("[...document.querySelectorAll('mark')].map((m) => m.innerText.toLowerCase())")), words)
+        self.assertFalse(page.evaluate("[...document.querySelectorAll('mark')].some((m) => /[a-z]$/.test(m.previousSibling?.data ?? ''))"))
+
+    def test_tables_fit_a_phone_with_large_text(self):
+        page = self.open(self.roots[0] + "reference/integrations.md")
+        page.check_barriers()
+        page.call("Page.setFontSizes", {"fontSizes": {"standard": 32}})
+        page.look(browser.NARROW)
+        page.wait("getComputedStyle(document.body).fontSize === '32px'")
+        self.assertTrue(page.evaluate("[...document.querySelectorAll('td:not(:empty)')].every((c) => c.clientWidth > 300 && c.clientWidth < 375)"))
+        self.assertTrue(page.evaluate("[document.querySelector('header')].every((h) => h.scrollHeight <= h.clientHeight)"))
+
     def test_the_search_retries_after_a_failure(self):
         page = self.open(self.roots[0])
         page.call("Network.enable")
