@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // senders.h: remembers whose posts of alerts were accepted, and whose are being rejected.
 //
-// A rejected sender pages nobody, so it is a health problem. Its name stands for its credentials,
-// as in "login vmalert", so the replicas of one sender share an entry.
-// Thread: core. Memory: fixed.
+// The alerts of a rejected sender are lost, so it is a health problem. A sender's name stands for
+// its credentials, as in "login vmalert", so the replicas of one sender share an entry. Thread:
+// core. Memory: fixed.
 #pragma once
 #include "base/core/str.h"
 #include "base/core/time.h"

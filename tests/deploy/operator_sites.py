@@ -53,7 +53,7 @@ class Site:
         self.name, self.test, self.sink = name, test, test.sink
         self.folder = pathlib.Path(test.world.folder, name)
         self.steps = []  # (name, when it began, whether it may cause duplicates)
-        self.silence_id = self.first_slot_at = None
+        self.silence_id = self.first_slot_at = self.own_config = None
         self.own_fields = {}  # what the site has in each of its VMAlertmanagers and VMAlerts
         self.write_checkout()
         run("kubectl", "create", "namespace", name)
@@ -103,10 +103,21 @@ class Site:
                 resource["spec"] |= self.own_fields
         path.write_text(yaml.safe_dump_all(resources))
 
+    def keep_config(self, name):
+        """The site has the same routes and receivers before and after, because the guide says to copy them."""
+        path = self.folder / "docker/production" / name
+        path.write_text(re.sub(r"url_file: [\w/]+/(\w+)", lambda m: "url: " + json.dumps(self.sink.url(f"{self.name}-{m[1]}")),
+                               path.read_text()))
+        first = next(yaml.safe_load_all(path.read_text()))
+        if name == "values.yaml":
+            self.own_config = first["alertmanager"]["config"]
+        else:
+            self.own_config = yaml.safe_load(first["stringData"]["alertmanager.yaml"])
+
     def former_config(self):
-        """The alerts have the same route and receiver as in the production files. Otherwise all would be notified again."""
-        return {"route": {"receiver": "pager", "group_by": ["alertname"], "routes": [{"receiver": "pager"}]},
-                "receivers": [{"name": "pager", "webhook_configs": [{"url": self.sink.url(f"{self.name}-pager")}]}]}
+        return self.own_config or {
+            "route": {"receiver": "team", "group_by": ["alertname"]},
+            "receivers": [{"name": "team", "webhook_configs": [{"url": self.sink.url(f"{self.name}-pager")}]}]}
 
     def install_upstream(self, kind, replicas):
         """Alertmanagers without volumes, and vmalerts that post to them."""
@@ -257,6 +268,7 @@ def victoriametrics_stuck(site):
 
 
 def victoriametrics_running(site):
+    site.keep_config("victoriametrics-operator.yaml")
     site.restrict()
     site.install_upstream("vmalertmanager", 2)
     site.begin_alerts()
@@ -287,10 +299,11 @@ def prometheus_new(site):
 
 
 def prometheus_running(site):
+    site.keep_config("prometheus-operator.yaml")
     site.install_upstream("alertmanager", 2)
     site.begin_alerts()
     for index, name in enumerate(("pods", "storage", "file")):
-        with site.step(name, may_duplicate=name == "file", alertmanager=3):
+        with site.step(name, alertmanager=3):
             site.follow("production.md", "Steps with the Prometheus operator", index)
     with site.step("back", may_duplicate=True, alertmanager=3):
         site.follow("operators.md", "Back under the Prometheus operator")
@@ -354,6 +367,7 @@ def prometheus_single(site):
 
 def chart_running(site):
     """A release without volumes. Its rules are copied into the production values, as the guide says."""
+    site.keep_config("values.yaml")
     path = site.folder / "docker/production/values.yaml"
     values = yaml.safe_load(path.read_text())
     values["image"]["tag"] = TAGS["alertmanager"]
@@ -368,8 +382,9 @@ def chart_running(site):
     site.wait_page(1)
     with site.step("storage", alertmanager=3):
         site.follow("production.md", "Steps with the chart", 0)
-    with site.step("values", may_duplicate=True, alertmanager=3):
-        site.follow("production.md", "Steps with the chart", 1)
+    for index, name in enumerate(("stages", "values"), 1):
+        with site.step(name, alertmanager=3):
+            site.follow("production.md", "Steps with the chart", index)
     site.wait_heartbeat()
 
 

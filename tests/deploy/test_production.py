@@ -143,9 +143,8 @@ class Production(unittest.TestCase):
             pods, storage = (yaml.safe_load(path.read_text())["spec"] for path in sorted(FILES.glob(f"steps/{operator}-*")))
             self.assertEqual(pods.pop("secrets") + ["tocsin-overlay"], wanted["secrets"])
             storage.pop("paused", None)
-            if operator == "victoriametrics":
-                stages = [spec.pop("extraArgs")["cluster.encryption-key-file"] for spec in (pods, storage, wanted)]
-                self.assertEqual(stages, [f"/etc/vm/secrets/gossip/{name}" for name in ("step1", "step2", "keys")])
+            arguments = [str(spec.pop("extraArgs", None) or spec.pop("additionalArgs")) for spec in (pods, storage, wanted)]
+            self.assertEqual(re.findall(r"secrets/gossip/(\w+)", " ".join(arguments)), ["stage1", "stage2", "keys"])
             self.assertEqual(pods | storage, {key: wanted[key] for key in pods | storage})
 
     def test_no_file_makes_a_vmalertmanager_start_in_order_or_lose_its_strict_security(self):

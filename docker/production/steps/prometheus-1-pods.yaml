@@ -15,3 +15,6 @@ spec:
           topologyKey: kubernetes.io/hostname
           labelSelector: {matchLabels: {app.kubernetes.io/name: alertmanager, app.kubernetes.io/instance: main}}
   secrets: [gossip, receivers] # This replaces your list, so add the Secrets that your configuration reads today.
+  # The pods know the gossip key, but still send in clear text. Leave this out if they have the key already.
+  additionalArgs: # This replaces your list too.
+  - {name: cluster.encryption-key-file, value: /etc/alertmanager/secrets/gossip/stage1}

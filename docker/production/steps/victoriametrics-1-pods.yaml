@@ -15,4 +15,4 @@ spec:
           labelSelector: {matchLabels: {app.kubernetes.io/name: vmalertmanager, app.kubernetes.io/instance: main}}
   secrets: [gossip, receivers] # This replaces your list, so add the Secrets that your configuration reads today.
   # The pods know the gossip key, but still send in clear text. Leave this line out if they have the key already.
-  extraArgs: {cluster.encryption-key-file: /etc/vm/secrets/gossip/step1}
+  extraArgs: {cluster.encryption-key-file: /etc/vm/secrets/gossip/stage1}

@@ -3,7 +3,7 @@
 # Do not combine it with step 1: the operator never finishes a change that adds both a replica and storage.
 spec:
   # The pods encrypt their gossip, but still accept clear text. Leave this line out if you have left it out in step 1.
-  extraArgs: {cluster.encryption-key-file: /etc/vm/secrets/gossip/step2}
+  extraArgs: {cluster.encryption-key-file: /etc/vm/secrets/gossip/stage2}
   storage:
     volumeClaimTemplate:
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
