@@ -81,7 +81,9 @@ class Operators(Cluster):
     def start_operators(self, victoriametrics, prometheus):
         for directory in (victoriametrics, prometheus):
             self.kubectl("create", f"--filename={directory}/crds")
-        self.kubectl("wait", "crd", "--all", "--for=condition=Established", f"--timeout={PATIENCE}s")
+        # --for=condition fails on a definition that has no conditions yet.
+        self.kubectl("wait", "crd", "--all", '--for=jsonpath={.status.conditions[?(@.type=="Established")].status}=True',
+                     f"--timeout={PATIENCE}s")
         Process(self.world, "vm-operator", [
             "env", f"VM_CONFIG_RELOADER_IMAGE={self.add_reloader(victoriametrics, '/app')}",
             "VM_VMALERTDEFAULT_USEDEFAULTRESOURCES=false", "VM_VMALERTMANAGER_USEDEFAULTRESOURCES=false",  # The node is small.
