@@ -84,6 +84,7 @@ static void init_shared(struct vmalert *v)
     findings_init(&v->findings, &v->shared.templates);
     list_init(&v->reload.requests);
     list_init(&v->web.graphs);
+    list_init(&v->web.matches);
     list_init(&v->web.live_checks);
     vmalert_metrics_init(v);
     sd_hub_init(&v->discovery, &(struct sd_environment){v->env, o->env_find, o->env_owner},

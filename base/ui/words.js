@@ -6,7 +6,7 @@ export const MINUTE = 60000, HOUR = 60 * MINUTE, DAY = 24 * HOUR;
 /** @type {[string, number][]} */
 const UNITS = [["d", DAY], ["h", HOUR], ["min", MINUTE], ["s", 1000]];
 
-/** "20,000" @param {number} n */
+/** "20,000" @param {number | string} n */
 export const figure = (n) => String(n).replace(/\B(?=(\d{3})+$)/g, ",");
 
 /** "1 alert", "20,000 alerts" @param {number} n @param {string} noun */

@@ -103,6 +103,7 @@ struct group {
     bool is_tick_put_off;    // the tick waits for peers' alerts after a pause of the process
     bool is_late;            // no iteration has begun for two intervals
     bool has_logged_failure; // the log has reported that rules cannot be evaluated
+    bool has_only_promql;    // its datasource has rejected a graph's query in MetricsQL
     bool has_partial_responses; // the log has reported partial responses
 
     struct iteration *iteration;       // the running iteration, or NULL

@@ -76,6 +76,7 @@ struct query_settings { // what the flags, the URL and the group's parameters as
     // A selector without a range finds samples that are younger than this. A longer step does not
     // raise it above the default, since Prometheus ignores the step.
     dur_ns lookback;
+    dur_ns vm_lookback; // the same for VictoriaMetrics alone, where a longer step does raise it
     double round_scale; // 10 to the power of round_digits; 0: values are not rounded
 };
 
@@ -105,5 +106,6 @@ static inline struct query_settings datasource_settings(const struct datasource 
                                                         const struct query_request *r)
 {
     return ds->settings ? ds->settings(ds->owner, r)
-                        : (struct query_settings){.lookback = QUERY_LOOKBACK_DEFAULT};
+                        : (struct query_settings){.lookback = QUERY_LOOKBACK_DEFAULT,
+                                                  .vm_lookback = QUERY_LOOKBACK_DEFAULT};
 }

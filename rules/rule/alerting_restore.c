@@ -93,6 +93,22 @@ static void put_selector(const struct alerting_rule *r, str opening, struct buf 
     buf_put_c(out, '}');
 }
 
+void alerting_put_selector(const struct alerting_rule *r, const struct rule_alert *a,
+                           struct buf *out)
+{
+    put_selector(r, S("ALERTS{"), out);
+    if (!a)
+        return;
+    bool is_first = false;
+    out->n--; // the closing brace
+    for (size_t i = 0; i < a->labels->count; i++) {
+        struct yaml_str_pair label = {labels_name_at(a->labels, i), labels_value_at(a->labels, i)};
+        if (can_select_by(&r->rule, &label))
+            put_matcher(out, &is_first, label.key, label.value);
+    }
+    buf_put_c(out, '}');
+}
+
 // Writes the restore query in PromQL. last_over_time alone ignores stale markers, so a new alert
 // would get the activeAt of an earlier one that has resolved.
 //

@@ -92,6 +92,55 @@ str graph_count_query(str expr, struct arena *mem)
     return arena_printf(mem, "count((%.*s\n))", STR(expr));
 }
 
+// ---- the lookback -------------------------------------------------------------------------------
+
+struct widening {
+    struct arena *mem;
+    struct mql_expr window;
+    bool has_changed;
+};
+
+// Returns a copy of e in which the selectors have the window.
+static struct mql_expr *widened(struct widening *w, const struct mql_expr *e)
+{
+    struct mql_expr *copy = arena_new(w->mem, struct mql_expr);
+    *copy = *e;
+    if (e->kind == MQL_SELECTOR) {
+        struct mql_expr *rollup = arena_new(w->mem, struct mql_expr);
+        *rollup = (struct mql_expr){.kind = MQL_ROLLUP, .rollup = {copy, &w->window}};
+        w->has_changed = true;
+        return rollup;
+    }
+    if (e->kind == MQL_ROLLUP && e->rollup.expr->kind == MQL_SELECTOR && !e->rollup.window) {
+        copy->rollup.window = &w->window; // it has only an offset or @
+        w->has_changed = true;
+    } else if (e->kind == MQL_BINARY) {
+        copy->binary.left = widened(w, e->binary.left);
+        copy->binary.right = widened(w, e->binary.right);
+    } else if (e->kind == MQL_CALL || e->kind == MQL_AGGREGATE) {
+        if (str_eq_nocase(e->call.name, S("absent"))) // only a bare selector gives it its labels
+            return copy;
+        copy->call.args = arena_array(w->mem, struct mql_expr *, e->call.count + 1);
+        for (size_t i = 0; i < e->call.count; i++)
+            copy->call.args[i] = widened(w, e->call.args[i]);
+    }
+    return copy;
+}
+
+str graph_with_lookback(str query, dur_ns lookback, struct arena *mem)
+{
+    defer(arena_done) struct arena scratch = {0};
+    struct err err = ERR_INIT;
+    str window = arena_printf(&scratch, "%llds", (long long)(lookback / DUR_SECONDS(1)));
+    struct widening w = {&scratch, {.kind = MQL_DURATION, .duration = {window}}, false};
+    const struct mql_expr *root = mql_parse(query, &scratch, &err);
+    const struct mql_expr *changed = root ? widened(&w, root) : NULL;
+    struct buf out = {.mem = mem};
+    if (w.has_changed)
+        buf_put_mql(&out, changed);
+    return buf_str(&out);
+}
+
 // ---- choosing series ----------------------------------------------------------------------------
 
 static bool is_metric_name(const struct label *l)
@@ -193,21 +242,18 @@ static str whole(const struct graph_query *q, str expr, const struct graph_choic
     return buf_str(&out);
 }
 
-struct graph_choice graph_choose(const struct graph_query *q, const struct query_result *condition,
+struct graph_choice graph_choose(const struct graph_query *q, const struct query_result *now,
+                                 const struct query_result *condition,
                                  const struct query_result *values, struct arena *mem)
 {
     defer(arena_done) struct arena scratch = {0};
-    const struct candidate *met = rank(condition, q->is_low_bad, &scratch),
-                           *others = rank(values, q->is_low_bad, &scratch), *latest = met;
+    const struct query_result *kinds[] = {now, condition, values};
     struct graph_choice c = {0};
-    for (size_t i = 0; i < condition->count; i++)
-        latest = met[i].last_ms > latest->last_ms ? &met[i] : latest;
-    if (condition->count > 0)
-        choose(&c, latest->series);
-    for (size_t i = 0; i < condition->count && c.count < GRAPH_SERIES_MAX; i++)
-        choose(&c, met[i].series);
-    for (size_t i = 0; i < values->count && c.count < GRAPH_SERIES_MAX; i++)
-        choose(&c, others[i].series);
+    for (size_t k = 0; k < ARRAY_LEN(kinds); k++) {
+        const struct candidate *ranked = rank(kinds[k], q->is_low_bad, &scratch);
+        for (size_t i = 0; i < kinds[k]->count && c.count < GRAPH_SERIES_MAX; i++)
+            choose(&c, ranked[i].series);
+    }
     if (c.count == 0)
         return (struct graph_choice){.values = q->values, .condition = q->condition};
     while (c.count > 1 && whole(q, q->expr, &c, &scratch).n > GRAPH_QUERY_BYTES_MAX)

@@ -9,6 +9,7 @@
 // topk() and bottomk() select other series at each step, so they cut a wide rule's lines into
 // pieces. These pieces only serve to choose series (graph_choose), which are then queried whole.
 #pragma once
+#include "base/core/time.h"
 #include "base/model/labels.h"
 #include "rules/metricsql/metricsql.h"
 #include "rules/query/result.h"
@@ -45,10 +46,10 @@ struct graph_choice {
 bool graph_query_make(str expr, const struct label *only, size_t only_count, struct arena *mem,
                       struct graph_query *ret, struct err *err);
 
-// Chooses series from the results of q->condition and q->values, by their extreme over the range.
-// Series that have met the condition come first. If any series meets it at the end of the range,
-// one such series is always chosen. The texts are allocated in `mem`.
-struct graph_choice graph_choose(const struct graph_query *q, const struct query_result *condition,
+// Chooses the series that meet the condition now, then those that have met it within the range, and
+// then others. Within each kind, the most extreme come first. The texts are allocated in `mem`.
+struct graph_choice graph_choose(const struct graph_query *q, const struct query_result *now,
+                                 const struct query_result *condition,
                                  const struct query_result *values, struct arena *mem);
 
 // Whether the labels are equal apart from __name__, which is how the operator `and` matches series.
@@ -56,3 +57,9 @@ bool graph_series_match(const struct series *a, const struct series *b);
 
 // Returns the query for the number of series of `expr`.
 str graph_count_query(str expr, struct arena *mem);
+
+// In a range query, VictoriaMetrics guesses from the spacing of the samples how far a selector
+// looks back. A line would then end at a gap that the rule's instant query bridges. This returns
+// the query with `lookback` as the window of each selector that has none, which Prometheus rejects.
+// It returns an empty text if there is no such selector.
+str graph_with_lookback(str query, dur_ns lookback, struct arena *mem);

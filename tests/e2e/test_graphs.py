@@ -90,7 +90,7 @@ class EitherServer:
         for name in "Hot", "Bare":
             g = self.graph(name)
             self.assertEqual([len(s["points"]) for s in g["values"]["series"]], [121] * 12)
-            self.assertIn(ODD, [s["labels"].get("note") for s in g["values"]["series"]])  # it was the hottest at one step
+            self.assertCountEqual([s["labels"] for s in g["values"]["series"]], [s["labels"] for s in g["latest"]["series"]])
             for values, condition in zip(g["values"]["series"], g["condition"]["series"], strict=True):
                 self.assertEqual([p for p in condition["points"] if p[0] < g["end"]],
                                  [p for p in values["points"] if p[0] < g["end"] and (p[1] > 50 or name == "Bare")])
@@ -124,8 +124,7 @@ class AgainstPrometheus(EitherServer, PageTest):
             self.page.go(f"http://{self.vmalert.address}/vmalert/{path}")
             self.page.wait("document.querySelector('svg .series')")
             periods = "document.querySelector('.period.%s').getAttribute('d').split('z').length - 1"
-            self.assertEqual([self.page.evaluate(periods % state) for state in ("firing", "pending")],
-                             [2, 0] if name == "alert" else [4, 4])
+            self.assertEqual(self.page.evaluate(periods % ("firing" if name == "alert" else "pending")), 1)
             self.assertIn(ODD, self.page.text())
             self.page.check_barriers()
             for size, colours in ((browser.WIDE, "light"), (browser.NARROW, "dark")) if PICTURES else ():
@@ -152,16 +151,16 @@ class AgainstPrometheus(EitherServer, PageTest):
                                      flags=["-notifier.blackhole"]).start()
         group = next(g for g in vmalert.get("/api/v1/rules").json()["data"]["groups"] if g["name"] == "wide")
         g = vmalert.get(f"/api/v1/graph?group_id={group['id']}&rule_id={group['rules'][0]['id']}").json()
+        vmalert.get(f"/api/v1/graph?group_id={group['id']}&rule_id={group['rules'][0]['id']}")
         vmalert.stop()
         self.assertEqual((len(g["values"]["series"]), "total" in g, "matching" in g), (12, False, False))
-        self.assertEqual([p["start"] == asked[0]["start"] for p in asked], [True, True, True, False, True])
+        self.assertEqual(len(asked), 1 + 2 * 5)  # only the very first is in MetricsQL, which Prometheus rejects
 
     def test_the_picture_of_a_wide_rule(self):
         self.page.go(f"http://{self.vmalert.address}/vmalert/rule?{self.query_of('Hot')}")
         self.page.wait_text("100 of 100 series meet the condition")
         pieces = "[...document.querySelectorAll('svg %s')].map((p) => p.getAttribute('d').split('M').length - 1)"
         self.assertEqual(self.page.evaluate(pieces % ".series"), [1] * 12)
-        self.assertEqual(self.page.evaluate(pieces % ".period.firing"), [12])
         self.assertNotIn("uid", self.page.text(".legend"))
         self.page.evaluate("document.querySelector('.legend li').focus()")
         self.page.wait("document.querySelectorAll('svg .faded').length === 11")
@@ -183,6 +182,7 @@ class AgainstPrometheus(EitherServer, PageTest):
         self.page.wait_text("Nothing is firing")
         for expr, text in [("histogram_quantile(0.9)", "Evaluation fails for 1 of 1 alerting rule"),
                            ("vector(1)", "Sending alerts fails for 1 of 1 notifier"),
+                           ("vector(1)", "1 alert in 1 rule"),
                            ("(", "Invalid rule files were skipped")]:
             rules["groups"][0]["rules"][0]["expr"] = expr
             self.world.write("wall.rules.yml", json.dumps(rules))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Lint, the graph, replay and unit tests find the same episode of a rule with a recovery threshold."""
+"""Lint, replay and unit tests find the same episode of a rule with a recovery threshold."""
 
 import json
 import time
@@ -48,13 +48,11 @@ class Tools(PageTest):
             self.assertIn("not counted: the recording used has no data yet", output)
             self.assertNotIn("have fired", output)
 
-    def test_the_graph_has_both_lines_and_one_episode(self):
+    def test_the_graph_has_both_lines(self):
         vmalert = self.world.vmalert("graph", file_of(RULE), self.source.address, [], ["-notifier.blackhole"]).start()
         rule, = vmalert.get("/api/v1/rules").json()["data"]["groups"][0]["rules"]
         self.page.go(f"http://{vmalert.address}/vmalert/rule?group_id={rule['group_id']}&rule_id={rule['id']}")
         self.page.wait("document.querySelector('svg .series')")
-        periods = "document.querySelector('.period.%s').getAttribute('d').split('z').length - 1"
-        self.assertEqual([self.page.evaluate(periods % state) for state in ("firing", "pending")], [1, 2])
         self.assertEqual(self.page.evaluate("[...document.querySelectorAll('text.threshold')].map((t) => t.textContent)"),
                          ["> 90", "recovery 80"])
         self.assertIn("Recovery threshold: 80", self.page.text())

@@ -87,9 +87,8 @@ class Ui(PageTest):
         page.go(self.url + "rules?state=unhealthy")
         page.wait_text("broken")
         page.wait("!document.querySelector('main').innerText.includes('nodes')")
-        page.go(self.url + "rules?state=nomatch")  # an old datasource does not say what it has looked at
-        is_counted = '"lastSeriesFetched":0' in self.vmalert.get("/api/v1/rules").text
-        page.wait_text("1 rule, no match" if is_counted else "Nothing matches")
+        page.go(self.url + "rules?state=nomatch")
+        page.wait_text("1 rule, no match")
 
     def test_a_rule_and_its_updates(self):
         page = self.page
@@ -118,7 +117,7 @@ class Ui(PageTest):
         self.assertEqual(page.evaluate("[...document.querySelectorAll('.rule b')].map((e) => e.innerText)"), ["Misspelt"])
         page.click("Misspelt")
         page.wait("document.querySelector('mark')?.innerText === '$value'")
-        page.wait_text("may not work as intended")
+        page.wait_text("matches no series")
         page.click("Run live checks")
         page.wait_text('did you mean "up"?')
         page.wait_text("would not have fired")
@@ -134,10 +133,8 @@ class Ui(PageTest):
         page.wait_text("up == 0")
         self.assertIsNone(page.evaluate("document.querySelector('dd b')"))
         page.go(self.url + "vmalert/alert?group_id=1&alert_id=2")
-        page.wait_text("group is not here")
-        page.go(self.url + f"vmalert/alert?group_id={self.alert['group_id']}&alert_id=2")
-        page.wait_text("This alert has resolved")
-        page.click("Rules of nodes")
+        page.wait_text("This alert is not known here")
+        page.click("Active alerts")
         page.wait_text("up == 0")
 
     def test_a_held_alert(self):
@@ -162,7 +159,7 @@ class Ui(PageTest):
         group = "group_id=" + self.alert["group_id"]
         for path, text in [("groups?search=up", "Misspelt"), ("alerts", "Details"),
                            (f"alert?{group}&alert_id={self.alert['id']}", "Firing"),
-                           (f"alert?{group}&alert_id=2", "resolved"),
+                           (f"alert?{group}&alert_id=2", "not known"),
                            (f"rule?{group}&rule_id={self.alert['rule_id']}", "updates"),
                            ("notifiers", "static"), ("", "Version")]:
             self.page.go(self.url + "vmalert/" + path)

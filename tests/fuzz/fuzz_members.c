@@ -16,7 +16,7 @@ static void read_report(str bytes)
 
 static void read_listing(str bytes, bool of_groups)
 {
-    defer(web_merge_done) struct web_merge merge = {.of_groups = of_groups};
+    defer(web_merge_done) struct web_merge merge = {.name = of_groups ? S("groups") : S("alerts")};
     defer(buf_done) struct buf out = {0};
     web_merge_add(&merge, bytes, NULL);
     web_merge_add(&merge, bytes, NULL);

@@ -162,6 +162,9 @@ class OpenApi(unittest.TestCase):
         api.call("GET", "/api/v1/alert", **group, alert_id=firing["id"])
         wait_for("an evaluation", lambda: api.call("GET", "/api/v1/rule", **group, rule_id=firing["rule_id"]).get("updates"))
         self.assertTrue(api.call("GET", "/api/v1/graph", **group, rule_id=firing["rule_id"])["values"]["series"])
+        self.assertTrue(api.call("GET", "/api/v1/lookup", alert_id=firing["id"])["data"]["matches"])
+        api.call("GET", "/api/v1/matches", **group)
+        api.call("GET", "/api/v1/notifiers", check="true")
         finding, = api.call("GET", "/api/v1/lint")["data"]["findings"]
         self.assertTrue(api.call("POST", "/api/v1/lint/live", **group, rule_id=finding["rule_id"])["data"]["findings"])
         self.assertIn("vmalert", api.call("GET", "/api/v1/status/buildinfo")["data"]["version"])

@@ -291,12 +291,15 @@ struct query_settings datasource_request_settings(struct env *env,
     defer(arena_done) struct arena mem = {0};
     struct param_list list = params_of(env, t, r, &mem);
     const struct url_params params = {list.items, list.count};
-    struct query_settings settings = {.lookback = QUERY_LOOKBACK_DEFAULT};
+    struct query_settings settings = {.lookback = QUERY_LOOKBACK_DEFAULT,
+                                      .vm_lookback = QUERY_LOOKBACK_DEFAULT};
     for (size_t i = 0; i < ARRAY_LEN(LOOKBACKS); i++) {
         str text = url_param_first(&params, str_c(LOOKBACKS[i]), NULL);
         dur_ns lookback;
-        if (text.n && dur_parse_vm(text, &lookback, NULL))
-            settings.lookback = MIN(settings.lookback, lookback);
+        if (text.n == 0 || !dur_parse_vm(text, &lookback, NULL))
+            continue;
+        settings.lookback = MIN(settings.lookback, lookback);
+        settings.vm_lookback = i == 0 ? lookback : MIN(settings.vm_lookback, lookback);
     }
     int64_t digits;
     if (str_to_i64(url_param_first(&params, S("round_digits"), NULL), &digits) &&

@@ -241,3 +241,11 @@ bool server_flags_wrap_tls(const struct server_flags *f, size_t index, struct er
     buf_put_c(&text, ']');
     return err_wrap(err, "%.*s", STR(buf_str(&text)));
 }
+
+str server_flags_path_prefix(const struct server_flags *s)
+{
+    str prefix = s->path_prefix;
+    while (prefix.n && prefix.p[0] == '/')
+        prefix = str_skip(prefix, 1);
+    return str_trim_right(prefix, '/');
+}

@@ -55,3 +55,6 @@ bool server_flags_tls(const struct server_flags *f, size_t index, struct arena *
                       struct tlsconf *ret, struct err *err);
 // Prefixes *err with "cannot load TLS cert from -tlsCertFile=…". Returns false.
 bool server_flags_wrap_tls(const struct server_flags *f, size_t index, struct err *err);
+
+// Returns -http.pathPrefix without the slashes at its ends.
+str server_flags_path_prefix(const struct server_flags *s);

@@ -105,11 +105,21 @@ void notifier_unref(struct notifier *n)
     if (!n || --n->refs > 0)
         return;
     notifier_config_unref(n->opt.config);
+    if (n->contact.check)
+        env_http_cancel(n->contact.env, n->contact.check);
+    mem_free(n->contact.check_error);
     mem_free(n->last_error);
     mem_free(n->shedding.cause);
     arena_done(&n->mem);
     arena_done(&n->labels_mem);
     mem_free(n);
+}
+
+void notifier_note_contact(struct notifier *n, mono_ns now, bool has_accepted)
+{
+    mem_free(take(&n->contact.check_error));
+    n->contact.at = now;
+    n->contact.has_accepted = has_accepted;
 }
 
 // ---- the set -----------------------------------------------------------------------------------

@@ -51,6 +51,16 @@ struct notifier_shedding {
     mono_ns shown_until, next_log_at;
 };
 
+// The latest evidence of whether the notifier accepts alerts (notifier_probe.h).
+struct notifier_contact {
+    mono_ns at;         // when the last request with alerts, or the last check, ended; 0: never
+    mono_ns retried_by; // by then, alerts that have failed are sent again if they still exist
+    bool has_accepted;  // that request or check has succeeded
+    char *check_error;  // heap; NULL unless it was a check, and has failed
+    struct env *env;    // of `check`
+    struct http_call *check; // the running check, or NULL
+};
+
 struct notifier {
     uint32_t refs;
     str url;   // the request URL; empty for -notifier.blackhole
@@ -62,6 +72,7 @@ struct notifier {
     uint64_t bit;     // the notifier's bit in masks of notifiers, such as alert_due.to
     char *last_error; // the error of the latest request, or NULL; heap
     struct notifier_shedding shedding;
+    struct notifier_contact contact;
     struct arena mem;
     struct arena labels_mem; // holds opt.labels
 };
@@ -89,6 +100,9 @@ struct notifier *notifiers_at(struct notifiers *n, size_t i);
 struct notifier *notifier_new(const struct notifier_options *opt, bool show_url, struct err *err);
 struct notifier *notifier_ref(struct notifier *n);
 void notifier_unref(struct notifier *n); // NULL is fine
+
+// Records that a request or a check has ended.
+void notifier_note_contact(struct notifier *n, mono_ns now, bool has_accepted);
 
 // Returns the headers for a request about a group's alerts: `first`, then the notifier's, then the
 // group's. Later ones override earlier ones. The array is on the heap and has room for one more;

@@ -67,30 +67,34 @@ static void on_response(void *owner, const struct http_response *response,
         finish(p, NULL);
 }
 
+static struct http_call *post_empty_list(struct env *env, struct http_request request,
+                                         const struct notifier *to, const struct group_conf *group,
+                                         http_done_fn *on_done, void *owner)
+{
+    struct http_header *headers =
+        notifier_headers(to, group, (struct http_header){S("Content-Type"), S("application/json")},
+                         &request.header_count);
+    request.method = S("POST");
+    request.url = to->url;
+    request.hidden_url = to->opt.hidden_url;
+    request.headers = headers;
+    request.body = S("[]");
+    request.conf = to->opt.conf;
+    request.is_body_optional = true;
+    struct http_call *call = env_http(env, &request, on_done, owner);
+    mem_free(headers);
+    return call;
+}
+
 static void attempt_start(struct notifier_probe *p, struct notifier *to,
                           const struct group_conf *group)
 {
     struct attempt *a = mem_new(struct attempt);
-    size_t header_count;
-    struct http_header *headers = notifier_headers(
-        to, group, (struct http_header){S("Content-Type"), S("application/json")}, &header_count);
     const struct http_request request = {
-        .method = S("POST"),
-        .url = to->url,
-        .hidden_url = to->opt.hidden_url,
-        .headers = headers,
-        .header_count = header_count,
-        .body = S("[]"),
-        .timeout = p->opt.timeout,
-        .conf = to->opt.conf,
-        .requester = p,
-        .is_body_optional = true,
-        .new_connection = !p->last_up,
-    };
+        .timeout = p->opt.timeout, .requester = p, .new_connection = !p->last_up};
     *a = (struct attempt){.probe = p, .to = notifier_ref(to)};
     list_append(&p->attempts, &a->link);
-    a->call = env_http(p->opt.env, &request, on_response, a);
-    mem_free(headers);
+    a->call = post_empty_list(p->opt.env, request, to, group, on_response, a);
 }
 
 static void start(void *owner)
@@ -133,4 +137,56 @@ void notifier_probe_free(struct notifier_probe *p)
     env_timer_cancel(p->opt.env, &p->timer);
     notifier_unref(p->last_up);
     mem_free(p);
+}
+
+// ---- checks for the web UI ----------------------------------------------------------------------
+
+static void on_checked(void *owner, const struct http_response *response, const struct err *why)
+{
+    struct notifier *n = owner;
+    struct err err = ERR_INIT;
+    n->contact.check = NULL;
+    notifier_note_contact(n, env_mono(n->contact.env), response && response->status / 100 == 2);
+    if (is_up(response))
+        return;
+    if (response)
+        err_set(&err, ERR_INVALID, "it responds with the status code %d", response->status);
+    n->contact.check_error = mem_dup(err_str(response ? &err : why));
+}
+
+static bool is_younger(struct env *env, const struct notifier_contact *c, dur_ns age)
+{
+    return c->at != 0 && env_mono(env) - c->at < age;
+}
+
+void notifier_check(struct env *env, struct notifier *n, const struct group_conf *group)
+{
+    struct notifier_contact *c = &n->contact;
+    if (n->url.n == 0 || c->check || is_younger(env, c, NOTIFIER_CHECK_PAUSE))
+        return;
+    const struct http_request request = {.timeout = n->opt.timeout, .requester = c};
+    c->env = env;
+    c->check = post_empty_list(env, request, n, group, on_checked, n);
+}
+
+str notifier_health(struct env *env, const struct notifier *n, str *ret_problem)
+{
+    const struct notifier_contact *c = &n->contact;
+    bool is_recent = is_younger(env, c, NOTIFIER_CONTACT_VALID);
+    *ret_problem = S("");
+    if (n->url.n == 0)
+        return S("discards");
+    // A notifier may accept the empty list and still reject alerts. So their error stands for as
+    // long as they are being sent again.
+    if (n->last_error && env_mono(env) < c->retried_by)
+        *ret_problem = str_c(n->last_error);
+    else if (is_recent)
+        *ret_problem = str_c(c->check_error);
+    if (ret_problem->n)
+        return S("err");
+    if (env_mono(env) < n->shedding.shown_until) {
+        *ret_problem = str_c(n->shedding.cause);
+        return S("rejects");
+    }
+    return is_recent && c->has_accepted ? S("ok") : S("unknown");
 }

@@ -22,3 +22,14 @@ struct notifier_probe_options {
 
 struct notifier_probe *notifier_probe_new(const struct notifier_probe_options *opt);
 void notifier_probe_free(struct notifier_probe *p); // NULL is fine
+
+// ---- checks for the web UI ----------------------------------------------------------------------
+
+#define NOTIFIER_CHECK_PAUSE   DUR_SECONDS(5)
+#define NOTIFIER_CONTACT_VALID DUR_MINUTES(1) // an older result says nothing about the present
+
+// Posts an empty list with the group's notifier_headers, unless a check is running, or a request
+// has ended within NOTIFIER_CHECK_PAUSE. The result changes only notifier_health.
+void notifier_check(struct env *env, struct notifier *n, const struct group_conf *group);
+// Returns "ok", "err", "rejects", "discards" or "unknown". The problem is borrowed or empty.
+str notifier_health(struct env *env, const struct notifier *n, str *ret_problem);

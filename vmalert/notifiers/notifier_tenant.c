@@ -317,6 +317,7 @@ void notifier_tenant_note_success(struct notifier_tenant *tenant, const struct g
 {
     defer(buf_done) struct buf name = {0}, since = {0};
     mem_free(take(&tenant->queue->notifier->last_error));
+    notifier_note_contact(tenant->queue->notifier, env_mono(tenant->queue->all->env), true);
     if (tenant->health == TENANT_HEALTHY)
         return;
     tenant->health = TENANT_HEALTHY;
@@ -337,6 +338,9 @@ void notifier_tenant_note_failure(struct notifier_tenant *tenant, const struct g
     tenant->health = health;
     mem_free(n->last_error);
     n->last_error = mem_dup(err_str(err));
+    notifier_note_contact(n, env_mono(env), false);
+    n->contact.retried_by =
+        MAX(n->contact.retried_by, add_saturated(env_mono(env), mul_saturated(group->interval, 2)));
     if (is_first)
         tenant->failing_since = env_now(env);
     else if (env_mono(env) - tenant->logged_at < TENANT_LOG_INTERVAL)

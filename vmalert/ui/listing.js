@@ -3,7 +3,7 @@
 // the chosen state, the search and the order.
 import { draw, h } from "./dom.js";
 import { LongList, partOf } from "./long_list.js";
-import { STATES, stateShape } from "./parts.js";
+import { STATES, stateShape, statesOf } from "./parts.js";
 import { action, card, empty, pager, total } from "./pieces.js";
 import { counted, figure } from "./words.js";
 
@@ -23,9 +23,6 @@ export const labelsText = (labels) => Object.entries(labels ?? {}).map((pair) =>
 /** Case and quotes do not count. @param {string} text */
 const plain = (text) => text.toLowerCase().replaceAll('"', "");
 
-/** `mark` is a second state. @param {{ state: string, mark?: string }} row */
-const statesOf = ({ state, mark }) => (mark ? [state, mark] : [state]);
-
 /** The heaviest cards first, and within each the heaviest rows.
  * @template R @param {Entry<R>[]} entries @param {(row: R) => number} weightOf */
 const sortedBy = (entries, weightOf) => entries
@@ -33,7 +30,7 @@ const sortedBy = (entries, weightOf) => entries
         weight: entry.rows.reduce((sum, row) => sum + weightOf(row), 0) }))
     .sort((a, b) => b.weight - a.weight);
 
-/** @template {{ state: string, mark?: string }} R */
+/** @template {{ state: string, marks?: string[] }} R */
 export class Listing {
     /** @type {Entry<R>[]} */ entries = [];
     /** @type {Entry<R>[]} */ shown = [];
@@ -42,6 +39,7 @@ export class Listing {
     /** @type {Map<string, number>} */ pages = new Map(); // by id: the first row of the page
     list = new LongList(() => this.move());
     place = this.list.place();
+    /** @type {string[]} */ uncertain = []; // the states that more rows may have than are counted
     timer = 0;
 
     /** @param {URLSearchParams} params
@@ -135,10 +133,16 @@ export class Listing {
         return card({
             ...entry, mark: stateShape(rows), isOpen: this.areOpen !== this.toggled.has(id),
             count: [counted(rows.length, this.kind.row),
-                notable.map(({ name, count }) => count > 0 && `, ${count < rows.length ? figure(count) + " " : ""}${name}`)],
+                notable.map(({ name, count }) => count > 0 && `, ${rows.length === 1 ? "" : count < rows.length ? figure(count) + " " : "all "}${name}`)],
             toggle: () => this.toggled.delete(id) || this.toggled.add(id),
             body: () => [entry.about, this.viewRows(entry)],
         });
+    }
+
+    /** @param {string} state */
+    countOf(state) {
+        const count = this.counts.get(state) ?? 0;
+        return !this.uncertain.includes(state) ? count : count ? count + "+" : "?";
     }
 
     viewOrder() {
@@ -150,7 +154,7 @@ export class Listing {
         const { kind, shown } = this, rowCount = shown.reduce((sum, entry) => sum + entry.rows.length, 0);
         return !this.entries.length ? kind.nothing() : [
             h("div.totals", null, kind.states.map((state) => total({
-                ...STATES[state], count: this.counts.get(state) ?? 0, isChosen: state === this.state,
+                ...STATES[state], count: this.countOf(state), isChosen: state === this.state,
                 choose: () => this.choose("state", state === this.state ? "" : state),
             }))),
             h("div.bar", null,
@@ -165,6 +169,7 @@ export class Listing {
                     h("p.actions", null, this.viewOrder(),
                         action(this.areOpen ? "Collapse all" : "Expand all", () => this.openAll(!this.areOpen), { "data-key": "e" })))),
             shown.length ? this.list.view(partOf(shown, this.place), (entry) => this.viewEntry(entry))
-                : empty("other", "Nothing matches")];
+                : empty("other", "Nothing matches",
+                    this.uncertain.includes(this.state) && `It is not known of every ${kind.row} whether it belongs here.`)];
     }
 }

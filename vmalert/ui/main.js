@@ -43,7 +43,7 @@ const viewProblems = ({ reloadError, skippedFiles, incompleteFiles, safeMode, in
     incompleteFiles && verdict("critical", "Some rules are not loaded",
         "Correct these files or their names in -rule. All other rules are loaded.",
         ...incompleteFiles.split("\n").map(line => h("code.prose", null, line))),
-    warnings.length > 0 && verdict("warning", "This list is incomplete", ...warnings)];
+    warnings.length > 0 && verdict("warning", api.page === "groups" || api.page === "alerts" ? "This list is incomplete" : "Not all members could be asked", ...warnings)];
 
 document.title = page.title ? "vmalert - " + page.title : "vmalert";
 mount(() => frame({

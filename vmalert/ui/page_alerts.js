@@ -5,10 +5,12 @@ import { h } from "./dom.js";
 import { GraphPanel, rangeFor } from "./graph.js";
 import { notifierProblems, ruleProblems } from "./health.js";
 import { labelsText, Listing } from "./listing.js";
-import { annotations, since, stateOf, stateShape, timeOf } from "./parts.js";
+import { annotations, groupOf, since, stateOf, stateShape, timeOf, viewMoved } from "./parts.js";
 import { chips, empty, facts, joined, linkOut, panel, verdict } from "./pieces.js";
+import { counted } from "./words.js";
 
-/** @import { Alert, Graph, Group, Rule, Target } from "./api.js" */
+/** @import { Child } from "./dom.js" */
+/** @import { Alert, Group, Match, Rule, Target } from "./api.js" */
 /** @import { Labels } from "./pieces.js" */
 
 /** @typedef {Alert & { shared: Labels }} Row */
@@ -51,7 +53,7 @@ function entryOf(group, rule, alerts) {
         id: `${group.id}-${rule.id}`, title: rule.name, text: [rule.name, rule.query, group.name, group.file].join("\n"), rows,
         details: joined([group.name, group.file, rule.alertsOmitted ? `${rule.alertsOmitted} more are not listed for lack of memory` : ""]),
         when: since(rows[0].activeAt),
-        actions: [h("a", { href: api.ruleLink(rule) }, "Rule"), linkOut(rows[0].source, "Source")],
+        actions: [h("a", { href: api.ruleLink(rule) }, "Rule"), rows.every((a) => a.source === rows[0].source) && linkOut(rows[0].source, "Source")],
         about: h("div", null, h("pre", null, rule.query), chips(shared)),
     };
 }
@@ -66,7 +68,7 @@ export class AlertsPage {
         this.listing = new Listing(params, {
             entry: "rule", row: "alert", states: ["firing", "pending"], isOpen: true,
             nothing: () => (this.isComplete ? empty("good", "Nothing is firing", "No rule has an active alert.")
-                : empty("other", "No alert is known to be active")),
+                : empty("other", "No alert is known to be active", this.rules.length === 0 && "No alerting rule is loaded.")),
             viewRow: viewAlert, textOf: (/** @type {Row} */ a) => labelsText(a.labels),
         });
     }
@@ -74,11 +76,13 @@ export class AlertsPage {
     async load() {
         const [groups, targets] = await Promise.all([api.groups({ type: "alert" }), api.targets()]);
         Object.assign(this, { rules: groups.flatMap((g) => g.rules), targets });
+        this.listing.uncertain = this.rules.some((r) => r.alertsOmitted) ? ["firing", "pending"] : [];
         this.listing.set(groups.flatMap((g) => g.rules.flatMap((r) => (r.alerts?.length ? entryOf(g, r, r.alerts) : []))));
     }
 
     get isComplete() {
-        return ruleProblems(this.rules).length === 0 && api.server.warnings.length === 0;
+        const { warnings, skippedFiles, incompleteFiles } = api.server;
+        return this.rules.length > 0 && ruleProblems(this.rules).length === 0 && warnings.length === 0 && !skippedFiles && !incompleteFiles;
     }
 
     view() {
@@ -87,27 +91,29 @@ export class AlertsPage {
     }
 }
 
-/** Notifications keep their links for longer than vmalert keeps an alert. @param {Group | null} group @param {Graph | null} graph */
-function viewInactive(group, graph) {
-    if (!group) {
-        return [h("h1.spoken", null, "Alert"), empty("other", "This alert's group is not here", "The alert may still be firing.",
-            "The group was changed or removed since the link was made, or another vmalert evaluates it.",
-            h("span.buttons", null, h("a.button.primary", { href: api.link("alerts") }, "Active alerts"),
-                h("a.button", { href: api.link("groups") }, "All rules")))];
-    }
-    const rules = group.rules.filter((r) => r.type === "alerting" && (!graph || r.id === graph.rule_id)), problems = ruleProblems(rules);
-    return [h("div.title", null, h("h1", null, graph?.name ?? "Alert"), h("p.actions", null,
-        graph && h("a", { href: api.ruleLink({ id: graph.rule_id, group_id: group.id }) }, "Rule"),
-        h("a", { href: api.groupLink(group.id) }, "Rules of " + group.name), h("a", { href: api.link("alerts") }, "Active alerts"))),
+/** Notifications keep their links for longer than vmalert keeps an alert. @param {Child[]} others */
+const viewUnknown = (others) => [h("h1.spoken", null, "Alert"), empty("other", "This alert is not known here",
+    "It may still be firing, if the link is incomplete, its rule has been changed, or another vmalert evaluates it. " +
+    "It may also have resolved some time ago.", ...others,
+    h("span.buttons", null, h("a.button.primary", { href: api.link("alerts") }, "Active alerts"),
+        h("a.button", { href: api.link("groups") }, "All rules")))];
+
+/** @param {Rule} rule */
+function viewResolved(rule) {
+    const problems = ruleProblems([rule]), count = rule.alerts?.length ?? 0;
+    return [h("div.title", null, h("h1", null, rule.name), h("p.actions", null, h("a", { href: api.ruleLink(rule) }, "Rule"),
+        h("a", { href: api.groupLink(rule.group_id) }, "Rules of " + rule.group_name), h("a", { href: api.link("alerts") }, "Active alerts"))),
     verdict(problems.length ? "other" : "good", problems.length ? "This alert is not active here" : "This alert has resolved",
-        "If it fires again with the same labels, this link will show it."), problems];
+        "If it fires again with the same labels, this link will show it.",
+        count > 0 && `Its rule has ${counted(count, "other active alert")}.`), problems];
 }
 
 export class AlertPage {
     title = "Alert";
     /** @type {Alert | null} */ alert = null;
     /** @type {Rule | null} */ rule = null;
-    /** @type {Group | null} */ group = null; // of an alert that is not active
+    /** @type {Match | undefined} */ match;
+    /** @type {Match[]} */ others = [];
     /** @type {Target[]} */ targets = [];
     /** @type {GraphPanel | null} */ graph = null;
 
@@ -118,27 +124,34 @@ export class AlertPage {
     }
 
     async load() {
-        const [alert, targets] = await Promise.all([api.alert(this.groupId, this.id), api.targets()]);
-        const rule = alert && await api.rule(this.groupId, alert.rule_id);
-        const group = alert ? null : await api.group(this.groupId);
-        Object.assign(this, { alert, targets, rule, group });
-        if ((rule?.datasourceType ?? group?.type) === "prometheus") {
-            this.graph ??= new GraphPanel({ group_id: this.groupId, alert_id: this.id },
-                alert ? rangeFor(Date.now() - Date.parse(alert.activeAt)) : "24h");
-            this.graph.refresh();
+        const [own, targets] = await Promise.all([api.alert(this.groupId, this.id), api.targets()]);
+        const { match, others } = own ? api.foundAsLinked() : await api.lookUp(this.groupId, { alert_id: this.id });
+        const alert = match && match.state !== "inactive" ? await api.alert(match.group_id, this.id) : own, owner = alert ?? match;
+        const rule = owner ? await api.rule(owner.group_id, owner.rule_id) : null;
+        Object.assign(this, { alert, rule, match, others, targets });
+        if (rule?.datasourceType !== "prometheus") {
+            this.graph = null;
+        } else if (this.graph?.subject.group_id !== rule.group_id) {
+            this.graph = new GraphPanel({ group_id: rule.group_id, alert_id: this.id },
+                this.graph?.range ?? (alert ? rangeFor(Date.now() - Date.parse(alert.activeAt)) : "24h"));
         }
+        this.graph?.refresh();
     }
 
     view() {
-        const a = this.alert, graph = this.graph?.graph ?? null;
-        return h("div.stack", null, !a ? viewInactive(this.group, graph) : [
+        const { alert: a, rule } = this, others = this.others.map((m) => h("a", { href: api.alertLink({ ...m, id: this.id }) },
+            `An alert with the same labels ${m.state === "inactive" ? "has resolved" : "is " + m.state} in ${groupOf(m)}`));
+        if (!rule) {
+            return viewUnknown(others);
+        }
+        return h("div.stack", null, !a ? viewResolved(rule) : [
             h("div.title", null, h("h1", null, a.name), h("p.actions", null,
                 h("a", { href: api.ruleLink({ ...a, id: a.rule_id }) }, "Rule"), h("a", { href: api.groupLink(a.group_id) }, "Group"),
                 linkOut(a.source, "Source"))),
             verdict(stateOf(a.state).kind, [a.state === "firing" ? "Firing" : "Pending", ", active for ", since(a.activeAt)],
                 joined([["Since ", timeOf(a.activeAt)], ...marks(a)])),
-            viewHold(a), this.rule && ruleProblems([this.rule]), a.state === "firing" && notifierProblems(this.targets)],
-        (a || graph) && this.graph?.view(),
+            viewHold(a), ruleProblems([rule]), a.state === "firing" && notifierProblems(this.targets)],
+        viewMoved(this.match, this.groupId), !a && others.map((link) => h("p", null, link)), this.graph?.view(),
         a && panel("Details", facts([["Annotations", annotations(a.annotations)], ["Value", a.value],
             ["Expression", h("pre", null, a.expression)], ["Labels", chips(a.labels)]])));
     }

@@ -3,14 +3,15 @@
 import * as api from "./api.js";
 import { draw, h } from "./dom.js";
 import { findingLine } from "./findings.js";
-import { staleProblem } from "./health.js";
+import { notifierProblems, ruleProblems } from "./health.js";
 import { labelsText, Listing } from "./listing.js";
-import { datasourceNotes, since, stateOfRule, stateShape, took } from "./parts.js";
+import { Matches } from "./matches.js";
+import { datasourceNotes, hasHappened, marksOf, since, stateShape, took } from "./parts.js";
 import { chips, empty, joined } from "./pieces.js";
 import { counted, figure, span } from "./words.js";
 
-/** @import { Finding, Group, Rule } from "./api.js" */
-/** @typedef {Rule & { findings: Finding[], mark?: string }} Row */
+/** @import { Finding, Group, Rule, Target } from "./api.js" */
+/** @typedef {Rule & { findings: Finding[], marks: string[] }} Row */
 
 const FINDINGS_EVERY_MS = 30000;
 
@@ -20,7 +21,8 @@ const viewRule = (r) => h("div.row.rule", { key: r.id }, stateShape([r]),
         h("span.soft", null, joined([r.type === "alerting" ? "alert" : "record", r.duration > 0 && "for " + span(r.duration * 1000),
             r.keep_firing_for > 0 && "keeps firing for " + span(r.keep_firing_for * 1000)])),
         chips(r.labels)),
-    h("span.soft", null, joined([figure(r.lastSamples) + " series", r.evaluationTime > 0 && took(r.evaluationTime)])),
+    h("span.soft", null, joined([r.health === "ok" && hasHappened(r.lastEvaluation) && figure(r.lastSamples) + " series",
+        r.evaluationTime > 0 && took(r.evaluationTime)])),
     h("span.when.soft", null, since(r.lastEvaluation, " ago")),
     h("div.below", null, h("pre", null, r.query), r.lastError && h("p.error", null, r.lastError), datasourceNotes(r),
         r.findings.map(findingLine)));
@@ -31,17 +33,16 @@ function durationOf(g) {
     return sum > 0 && "queries took " + took(sum);
 }
 
-/** @param {Rule} r @param {Finding[]} [findings] @returns {Row} */
-const rowOf = (r, findings = []) =>
-    ({ ...r, state: r.health === "ok" ? stateOfRule(r) : r.state, findings, mark: findings.length ? "findings" : undefined });
+/** @param {Rule} r @param {string} state @param {Finding[]} [findings] @returns {Row} */
+const rowOf = (r, state, findings = []) => ({ ...r, state, findings, marks: [...marksOf(r), ...(findings.length ? ["findings"] : [])] });
 
 /** @param {Group} g */
 const sourceOf = (g) => [g.datasource && "datasource " + g.datasource, g.tenant && "tenant " + g.tenant].filter(Boolean);
 
-/** @param {Group} g @param {Map<string, Finding[]>} findings by the IDs of group and rule */
-const entryOf = (g, findings) => ({
+/** @param {Group} g @param {Matches} matches @param {Map<string, Finding[]>} findings by the IDs of group and rule */
+const entryOf = (g, matches, findings) => ({
     id: g.id, title: g.name, text: [g.name, g.file, ...sourceOf(g)].join("\n"),
-    rows: g.rules.map((r) => rowOf(r, findings.get(`${g.id} ${r.id}`))),
+    rows: g.rules.map((r) => rowOf(r, matches.stateOf(r), findings.get(`${g.id} ${r.id}`))),
     when: "every " + (g.interval < 1 ? g.interval + " s" : span(g.interval * 1000)),
     details: joined([g.file, g.type !== "prometheus" && g.type, ...sourceOf(g), durationOf(g),
         g.params && "params: " + g.params.join(", "),
@@ -53,6 +54,9 @@ export class GroupsPage {
     title = "Groups";
     /** @type {Group[]} */ groups = [];
     /** @type {Map<string, Finding[]>} */ findings = new Map();
+    /** @type {Target[]} */ targets = [];
+    matches = new Matches();
+    hasAllFindings = false;
     findingsDueAt = 0;
     findingsNote = ""; // why they are not all there
 
@@ -60,7 +64,7 @@ export class GroupsPage {
     constructor(params) {
         this.listing = new Listing(params, {
             entry: "group", row: "rule", states: ["firing", "unhealthy", "pending", "nomatch", "findings"], isOpen: false,
-            nothing: () => empty("other", "There are no rules", "No file that -rule names has a group."),
+            nothing: () => (api.server.warnings.length ? empty("other", "No rule is known") : empty("other", "There are no rules", "No group is loaded.")),
             viewRow: viewRule,
             textOf: (/** @type {Row} */ r) => [r.name, r.query, labelsText(r.labels), ...r.findings.map((f) => f.check)].join("\n"),
             order: { name: "duration", weightOf: (/** @type {Row} */ r) => r.evaluationTime },
@@ -69,7 +73,8 @@ export class GroupsPage {
 
     async load() {
         const findings = Date.now() >= this.findingsDueAt && this.loadFindings();
-        this.groups = await api.groups({ exclude_alerts: "true" });
+        [this.groups, this.targets] = await Promise.all([api.groups({ exclude_alerts: "true" }), api.targets()]);
+        this.matches.refresh(this.groups.map((g) => g.rules), () => this.redraw());
         // The first request after a reload runs the checks. Only a list that is filtered by them waits for that.
         if (this.listing.state.includes("findings")) {
             await findings;
@@ -90,12 +95,20 @@ export class GroupsPage {
         } catch (problem) {
             this.findingsNote = "The findings could not be loaded: " + problem.message;
         }
+        this.hasAllFindings = !this.findingsNote;
+        this.redraw();
+    }
+
+    redraw() {
         this.groups.length && this.list();
         draw();
     }
 
     list() {
-        this.listing.set(this.groups.map((g) => entryOf(g, this.findings)));
+        const entries = this.groups.map((g) => entryOf(g, this.matches, this.findings));
+        const areMatchesKnown = entries.every(({ rows }) => rows.every((r) => !["unknown", "unevaluated"].includes(r.state)));
+        this.listing.uncertain = [...(areMatchesKnown ? [] : ["nomatch"]), ...(this.hasAllFindings ? [] : ["findings"])];
+        this.listing.set(entries);
     }
 
     onShown() {
@@ -104,7 +117,8 @@ export class GroupsPage {
     }
 
     view() {
-        return [h("h1.spoken", null, "Groups"), staleProblem(this.groups.flatMap((g) => g.rules)),
+        const rules = this.groups.flatMap((g) => g.rules);
+        return [h("h1.spoken", null, "Groups"), ruleProblems(rules, "rule"), rules.some((r) => r.type === "alerting") && notifierProblems(this.targets),
             this.findingsNote && h("p.warning.note", null, this.findingsNote), this.listing.view()];
     }
 }

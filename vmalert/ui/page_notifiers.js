@@ -2,21 +2,15 @@
 // The Alertmanagers that get alerts, by how they were found.
 import * as api from "./api.js";
 import { h } from "./dom.js";
+import { problemOf } from "./health.js";
 import { chips, empty, panel, shape, table } from "./pieces.js";
 
-/** @param {import("./api.js").Target} t */
-function health(t) {
-    if (t.lastError) {
-        return shape("critical", "fails");
-    }
-    return t.lastRejection === undefined ? shape("good", "no error") : shape("warning", "rejects new alerts");
-}
+const HEALTHS = { ok: ["good", "Responds"], err: ["critical"], rejects: ["warning"],
+    discards: ["other", "Discards all alerts"], unknown: ["other", "Not known yet"] };
 
 /** @param {import("./api.js").Target} t */
-const problem = (t) => t.lastError || (t.lastRejection !== undefined && `Rejects new alerts: ${t.lastRejection}`);
-
-/** @param {import("./api.js").Target} t */
-const cells = (t) => [[health(t), t.address], chips(t.labels), problem(t) && h("span.error", null, problem(t))];
+const cells = (t) => [[shape(HEALTHS[t.health][0]), t.address], chips(t.labels),
+    t.problem ? h("span.error", null, problemOf(t)) : HEALTHS[t.health][1]];
 
 export class NotifiersPage {
     title = "Notifiers";
@@ -29,7 +23,7 @@ export class NotifiersPage {
     view() {
         return h("div.stack", null, h("h1", null, "Notifiers"), this.kinds.length
             ? this.kinds.map((k) => panel(`${k.kind} (${k.targets.length})`,
-                table(["Address", "Labels", "Last error"], k.targets.map(cells))))
+                table(["Address", "Labels", "State"], k.targets.map(cells))))
             : empty("other", "No Alertmanager is known", "Alerts are sent nowhere."));
     }
 }

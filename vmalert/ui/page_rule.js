@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // One rule and its last evaluations.
 import * as api from "./api.js";
-import { h } from "./dom.js";
+import { h, redraw } from "./dom.js";
 import { RuleFindings } from "./findings.js";
 import { GraphPanel } from "./graph.js";
 import { notifierProblems } from "./health.js";
-import { annotations, datasourceNotes, stateOf, stateOfRule, timeOf, took } from "./parts.js";
+import { Matches } from "./matches.js";
+import { annotations, datasourceNotes, groupOf, marksOf, stateOf, statesOf, timeOf, took, viewMoved } from "./parts.js";
 import { chips, empty, facts, panel, table, verdict } from "./pieces.js";
 import { figure, span } from "./words.js";
 
-/** @import { Rule, Target } from "./api.js" */
+/** @import { Match, Rule, Target } from "./api.js" */
 
 const NS_PER_SECOND = 1e9;
 
@@ -31,35 +32,50 @@ export class RulePage {
     title = "Rule";
     /** @type {Rule | null} */ rule = null;
     /** @type {Target[]} */ targets = [];
+    /** @type {Match | undefined} */ match;
+    /** @type {Match[]} */ others = [];
+    /** @type {GraphPanel | null} */ graph = null;
     findings = new RuleFindings();
+    matches = new Matches();
+    version = ""; // of the rule that the findings and the graph are about
 
     /** @param {URLSearchParams} params */
     constructor(params) {
         this.groupId = params.get("group_id") ?? "";
         this.id = params.get("rule_id") ?? "";
-        this.graph = new GraphPanel({ group_id: this.groupId, rule_id: this.id }, "1h");
     }
 
     async load() {
-        const isFirst = !this.rule;
-        [this.rule, this.targets] = await Promise.all([api.rule(this.groupId, this.id), api.targets()]);
-        if (this.rule) {
-            isFirst && this.findings.load(this.rule);
-            this.rule.datasourceType === "prometheus" && this.graph.refresh();
+        const [own, targets] = await Promise.all([api.rule(this.groupId, this.id), api.targets()]);
+        const { match, others } = own ? api.foundAsLinked() : await api.lookUp(this.groupId, { rule_id: this.id });
+        const r = match ? await api.rule(match.group_id, this.id) : own;
+        Object.assign(this, { rule: r, match, others, targets });
+        if (!r) {
+            return;
         }
+        const version = JSON.stringify([r.group_id, r.duration, r.keep_firing_for, r.labels, r.annotations]);
+        if (version !== this.version) {
+            Object.assign(this, { version, findings: new RuleFindings(), graph: r.datasourceType !== "prometheus" ? null
+                : new GraphPanel({ group_id: r.group_id, rule_id: r.id }, this.graph?.range ?? "1h") });
+            this.findings.load(r);
+        }
+        this.graph?.refresh();
+        this.matches.refresh([[r]], redraw);
     }
 
     view() {
         const r = this.rule;
         if (!r) {
             return [h("h1.spoken", null, "Rule"),
-                empty("other", "This rule is not here", "It was changed or removed since the link was made.",
-                h("span.buttons", null, h("a.button", { href: api.link("groups") }, "All rules")))];
+                empty("other", "This rule is not here", "It may have been changed or removed, or the link may be incomplete.",
+                    ...this.others.map((m) => h("a", { href: api.ruleLink({ ...m, id: m.rule_id }) }, "The same rule in " + groupOf(m))),
+                    h("span.buttons", null, h("a.button", { href: api.link("groups") }, "All rules")))];
         }
-        const state = stateOf(stateOfRule(r));
-        const { kind, meaning } = state.kind === "good" && this.findings.hasProblems ? stateOf("findings") : state;
-        return h("div.stack", null, h("h1", null, r.name), verdict(kind, meaning, r.lastError),
-            r.state === "firing" && notifierProblems(this.targets), r.datasourceType === "prometheus" && this.graph.view(),
+        const all = statesOf({ state: this.matches.stateOf(r), marks: marksOf(r) }), notable = all.filter((s) => stateOf(s).kind !== "good");
+        const states = notable.length ? notable : this.findings.hasProblems ? ["findings"] : all;
+        return h("div.stack", null, h("h1", null, r.name), viewMoved(this.match, this.groupId),
+            states.map((state) => verdict(stateOf(state).kind, stateOf(state).meaning, state === "unhealthy" && r.lastError)),
+            r.state === "firing" && notifierProblems(this.targets), this.graph?.view(),
             panel("Details", facts([
                 ["Expression", h("pre", null, r.query)],
                 ["Datasource", r.datasource],

@@ -5,7 +5,7 @@ import { live } from "./live.js";
 import { annotationLinks, annotationTexts, shape } from "./pieces.js";
 import { age, figure } from "./words.js";
 
-/** @import { Rule } from "./api.js" */
+/** @import { Match, Rule } from "./api.js" */
 /** @import { Labels } from "./pieces.js" */
 
 const NEVER = "0001"; // the year of Go's zero time
@@ -16,7 +16,9 @@ export const STATES = {
     unhealthy: { kind: "warning", name: "unhealthy", meaning: "The last evaluation failed, or the next one is overdue" },
     pending: { kind: "info", name: "pending", meaning: "Pending until the condition has held for long enough" },
     nomatch: { kind: "other", name: "no match", meaning: "The expression matches no series: it may be misspelt" },
-    findings: { kind: "warning", name: "with findings", meaning: "The rule may not work as intended" }, // beside a state
+    incomplete: { kind: "warning", name: "with incomplete data", meaning: "The datasource may lack some of the data" },
+    findings: { kind: "warning", name: "with findings", meaning: "The rule may not work as intended" },
+    unknown: { kind: "other", name: "match unknown", meaning: "No result. It is not known whether the expression matches any series" },
     unevaluated: { kind: "other", name: "not evaluated", meaning: "Not evaluated yet" },
     inactive: { kind: "good", name: "inactive", meaning: "Inactive" },
     ok: { kind: "good", name: "ok", meaning: "Evaluated without an error" },
@@ -25,14 +27,16 @@ export const STATES = {
 /** @param {string} state */
 export const stateOf = (state) => STATES[state] ?? STATES.ok;
 
-/** The API calls a rule inactive or ok before its first evaluation, and while it fails. @param {Rule} r */
-export const stateOfRule = (r) => (r.health !== "ok" ? "unhealthy" : hasHappened(r.lastEvaluation) || r.state === "firing" ? r.state : "unevaluated");
+/** What else is true of a rule, whatever its alerts do. @param {Rule} r */
+export const marksOf = (r) => [...(r.health === "ok" ? [] : ["unhealthy"]), ...(r.staleSince || r.partialSince ? ["incomplete"] : [])];
 
-/** The worst state among some. @param {{ state: string, mark?: string }[]} things */
+/** @param {{ state: string, marks?: string[] }} thing */
+export const statesOf = ({ state, marks = [] }) => [...new Set([state, ...marks])];
+
+/** The worst state among some. @param {{ state: string, marks?: string[] }[]} things */
 export function stateShape(things) {
-    const worst = Object.keys(STATES).find((state) => things.some((thing) => thing.state === state || thing.mark === state));
-    const { kind, meaning } = stateOf(worst ?? "");
-    return shape(kind, meaning);
+    const states = new Set(things.flatMap(statesOf)), worst = Object.keys(STATES).find((state) => states.has(state));
+    return worst ? shape(STATES[worst].kind, STATES[worst].meaning) : shape("other", "No rules");
 }
 
 /** @param {string} time */
@@ -56,6 +60,13 @@ export const datasourceNotes = (rule) => [
     rule.partialSince && h("p.warning", null, "The datasource has returned partial responses since ", timeOf(rule.partialSince),
         ". Missing series may still exist."),
     [...rule.warnings ?? [], ...rule.infos ?? []].map((text) => h("p.warning", null, "The datasource notes: ", text))];
+
+/** @param {Match} m */
+export const groupOf = (m) => `${m.group_name} (${m.file}${m.tenant ? ", tenant " + m.tenant : ""})`;
+
+/** @param {Match | undefined} match @param {string} groupId of the link */
+export const viewMoved = (match, groupId) => match && match.group_id !== groupId &&
+    h("p.soft", null, `The link names another group, or a former version of this one. This page is about the group ${groupOf(match)}.`);
 
 /** @param {Labels | undefined} map */
 export const annotations = (map) => map && Object.keys(map).length > 0 &&

@@ -7,6 +7,7 @@
 #include "vmalert/web/web_cluster.h"
 #include "vmalert/web/web_graph.h"
 #include "vmalert/web/web_lint.h"
+#include "vmalert/web/web_matches.h"
 
 #define HTTP_BODY_BYTES_MAX ((size_t)16 << 20)
 
@@ -154,6 +155,7 @@ static void reject_waiting_requests(struct vmalert *v)
 {
     web_cluster_stop(v);
     web_lint_stop(v);
+    web_matches_stop(v);
     web_graph_stop(v);
 }
 

@@ -10,6 +10,7 @@
 #include "vmalert/web/web_cluster.h"
 #include "vmalert/web/web_graph.h"
 #include "vmalert/web/web_lint.h"
+#include "vmalert/web/web_matches.h"
 
 #define WEB_LOGGED_URI_BYTES_MAX 4096
 #define WEB_METRICS_PIECE_BYTES  ((size_t)128 << 10)
@@ -329,6 +330,8 @@ static const struct route API[] = {
     {"/api/v1/notifiers", web_api_notifiers, WEB_BASIC},
     {"/api/v1/status/buildinfo", serve_build_info, WEB_BASIC},
     {"/api/v1/graph", web_graph, WEB_BASIC},
+    {"/api/v1/lookup", web_api_lookup, WEB_BASIC},
+    {"/api/v1/matches", web_matches, WEB_BASIC},
     {"/api/v1/lint", web_lint_offline, WEB_BASIC},
     {"/api/v1/lint/live", web_lint_live, WEB_BASIC},
     {ROSTER_REPORT_PATH, web_cluster_report, WEB_BASIC},
@@ -379,10 +382,7 @@ static bool is_rebound(const struct vmalert *v, const struct http_exchange *x)
 // error instead.
 static bool strip_prefix(struct vmalert *v, struct http_exchange *x, str *path)
 {
-    str prefix = v->opt->server.path_prefix;
-    while (prefix.n && prefix.p[0] == '/')
-        prefix = str_skip(prefix, 1);
-    prefix = str_trim_right(prefix, '/');
+    str prefix = server_flags_path_prefix(&v->opt->server);
     if (prefix.n == 0)
         return true;
     str full = arena_printf(x->mem, "/%.*s", STR(prefix));

@@ -4,6 +4,7 @@
 
 #include "base/core/invariant.h"
 #include "base/text/unicode.h"
+#include "vmalert/notifiers/notifier_probe.h"
 #include "vmalert/web/web_cluster.h"
 #include "vmalert/web/web_json.h"
 
@@ -308,7 +309,8 @@ void web_api_rule(struct vmalert *v, struct http_exchange *x)
     for (size_t i = 0; i < g->rule_count; i++) {
         if (any_rule_base(&g->rules[i])->conf->id != id)
             continue;
-        api_put_rule(&a, g, &g->rules[i], rule_state(&g->rules[i]), true, true);
+        a.filter.extended_states = web_read_bool(&a.params, "extended_states");
+        api_put_rule(&a, g, &g->rules[i], web_filter_state(&a.filter, g, &g->rules[i]), true, true);
         api_end(&a);
         return;
     }
@@ -335,9 +337,61 @@ void web_api_alert(struct vmalert *v, struct http_exchange *x)
     reject_unknown(&a, "alert", id, g);
 }
 
+// ---- links -------------------------------------------------------------------------------------
+
+// Returns an empty text if the rule does not know the alert.
+static str known_state(const struct alerting_rule *r, uint64_t id)
+{
+    const struct rule_alert *alert = r ? alerting_find(r, id) : NULL;
+    if (alert)
+        return rule_alert_state_str(alert->state);
+    return r && alerting_has_had(r, id) ? rule_alert_state_str(ALERT_INACTIVE) : S("");
+}
+
+void web_api_lookup(struct vmalert *v, struct http_exchange *x)
+{
+    struct api a;
+    bool is_of_alert;
+    uint64_t id;
+    api_begin(&a, v, x);
+    str alert_id = url_param_first(&a.params, S("alert_id"), &is_of_alert);
+    bool has_id =
+        str_to_u64(is_of_alert ? alert_id : url_param_first(&a.params, S("rule_id"), NULL), &id);
+    struct web_listing all = {.name = S("matches")};
+    web_listing_begin(&all, &a.w, NULL);
+    for (size_t i = 0; has_id && i < v->group_count; i++) {
+        const struct group *g = v->groups[i];
+        for (size_t j = 0; j < g->rule_count; j++) {
+            const struct rule_conf *rule = any_rule_base(&g->rules[j])->conf;
+            str state = is_of_alert ? known_state(g->rules[j].alerting, id) : S("");
+            if (is_of_alert ? state.n == 0 : rule->id != id)
+                continue;
+            json_object_begin(&a.w);
+            api_put_id(&a.w, "group_id", g->conf->id);
+            api_put_id(&a.w, "rule_id", rule->id);
+            json_member_str(&a.w, "group_name", g->conf->name);
+            json_member_str(&a.w, "file", g->file);
+            json_member_nonempty(&a.w, "tenant", g->conf->tenant);
+            json_member_nonempty(&a.w, "state", state);
+            json_object_end(&a.w);
+        }
+    }
+    api_end_listing(&a, &all);
+}
+
 // ---- notifiers ---------------------------------------------------------------------------------
 
-static void put_notifier(struct api *a, const struct notifier *n)
+static void put_health(struct api *a, struct notifier *n)
+{
+    const struct group_conf *group = vmalert_pick_alerting_group(a->v, 0);
+    if (group)
+        notifier_check(a->v->env, n, group);
+    str problem;
+    json_member_str(&a->w, "health", notifier_health(a->v->env, n, &problem));
+    json_member_nonempty(&a->w, "problem", problem);
+}
+
+static void put_notifier(struct api *a, struct notifier *n)
 {
     json_object_begin(&a->w);
     json_member_str(&a->w, "address", n->shown);
@@ -350,6 +404,8 @@ static void put_notifier(struct api *a, const struct notifier *n)
     json_member_str(&a->w, "lastError", str_c(n->last_error));
     if (env_mono(a->v->env) < n->shedding.shown_until)
         json_member_str(&a->w, "lastRejection", str_c(n->shedding.cause));
+    if (web_read_bool(&a->params, "check"))
+        put_health(a, n);
     json_object_end(&a->w);
 }
 
@@ -357,7 +413,7 @@ static void put_notifiers(struct api *a, const struct vmalert *v, enum sd_kind_i
 {
     bool is_first = true;
     for (size_t i = 0; i < notifiers_count(v->notifiers); i++) {
-        const struct notifier *n = notifiers_at(v->notifiers, i);
+        struct notifier *n = notifiers_at(v->notifiers, i);
         if (n->opt.kind != kind)
             continue;
         if (is_first) {

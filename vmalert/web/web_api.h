@@ -25,6 +25,9 @@ void web_api_alerts(struct vmalert *v, struct http_exchange *x);
 void web_api_rule(struct vmalert *v, struct http_exchange *x);
 void web_api_alert(struct vmalert *v, struct http_exchange *x);
 void web_api_group(struct vmalert *v, struct http_exchange *x);
+// Lists the rules that have an alert or an ID, in any group. A link's group_id is no longer valid
+// once the group's interval or file has changed, but its alert_id and rule_id are.
+void web_api_lookup(struct vmalert *v, struct http_exchange *x);
 void web_api_notifiers(struct vmalert *v, struct http_exchange *x);
 
 // Serves the web UI's pages, scripts and styles (web_pages.c). `path` excludes -http.pathPrefix.

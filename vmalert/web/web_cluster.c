@@ -184,7 +184,7 @@ void web_cluster_gather(struct vmalert *v, struct http_exchange *x,
         return;
     g->limit = wanted->limit;
     g->page = wanted->page;
-    g->merge.of_groups = str_eq(wanted->name, S("groups"));
+    g->merge.name = wanted->name;
     web_merge_add(&g->merge, own, NULL);
     for (unsigned number = 0; number < roster->opt.own->count; number++) {
         if (!(present >> number & 1))

@@ -23,9 +23,9 @@ static bool passes(const struct web_filter *f, const char *name, str text)
     return !is_set;
 }
 
-static bool read_bool(const struct web_filter *f, const char *name)
+bool web_read_bool(const struct url_params *params, const char *name)
 {
-    str value = first_of(f, name);
+    str value = url_param_first(params, str_c(name), NULL);
     static const char *const FALSE_WORDS[] = {"", "0", "f", "false", "no"};
     for (size_t i = 0; i < ARRAY_LEN(FALSE_WORDS); i++) {
         if (str_eq_nocase(value, str_c(FALSE_WORDS[i])))
@@ -127,8 +127,8 @@ bool web_filter_read(struct web_filter *f, const struct url_params *params, stru
     if (!read_states(f, err))
         return false;
     f->search = first_of(f, "search");
-    f->exclude_alerts = read_bool(f, "exclude_alerts");
-    f->extended_states = read_bool(f, "extended_states");
+    f->exclude_alerts = web_read_bool(params, "exclude_alerts");
+    f->extended_states = web_read_bool(params, "extended_states");
     if (!read_positive(f, "group_limit", &f->group_limit, err) ||
         !read_positive(f, "page_num", &f->page, err))
         return false;
@@ -156,12 +156,17 @@ str rule_state(const struct any_rule *any)
     return alerting_count(any->alerting, ALERT_PENDING) ? S("pending") : S("inactive");
 }
 
+static bool is_unhealthy(const struct group *g, const struct rule *r)
+{
+    return r->last_error.n || group_rule_late_since(g, r) != TIME_UNSET;
+}
+
 static str extend_state(const struct group *g, const struct any_rule *any, str state)
 {
     const struct rule *r = any_rule_base(any);
     if (str_eq(state, S("firing")) || str_eq(state, S("pending")))
         return state;
-    if (r->last_error.n || group_rule_late_since(g, r) != TIME_UNSET)
+    if (is_unhealthy(g, r))
         return S("unhealthy");
     if (r->last_samples == 0 && r->last_series_fetched == 0)
         return S("nomatch");
@@ -209,7 +214,13 @@ static bool has_wanted_state(const struct web_filter *f, const struct group *g,
 {
     str state = rule_state(any), extended = extend_state(g, any, state);
     for (size_t i = 0; i < f->state_count; i++) {
-        if (str_eq(f->states[i], extended) || (!f->extended_states && str_eq(f->states[i], state)))
+        if (str_eq(f->states[i], extended))
+            return true;
+        if (f->extended_states) // as with upstream, each rule then has one state
+            continue;
+        if (str_eq(f->states[i], state))
+            return true;
+        if (str_eq(f->states[i], S("unhealthy")) && is_unhealthy(g, any_rule_base(any)))
             return true;
     }
     return false;

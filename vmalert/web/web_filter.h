@@ -18,6 +18,8 @@ struct web_filter {                  // A zeroed filter selects everything.
     int64_t group_limit, page; // 0 if not given
 };
 
+bool web_read_bool(const struct url_params *params, const char *name); // false if it is absent
+
 // Reads the filter of a rule list. Errors of both read functions have the form "invalid parameter
 // "type": not supported value "x"".
 bool web_filter_read(struct web_filter *f, const struct url_params *params, struct arena *mem,

@@ -8,6 +8,7 @@
 #include "rules/syntax/threshold.h"
 #include "vmalert/web/web_api.h"
 #include "vmalert/web/web_cluster.h"
+#include "vmalert/web/web_periods.h"
 
 #define RANGE_DEFAULT   DUR_HOURS(1)
 #define ONLY_LABELS_MAX 32
@@ -15,20 +16,24 @@
 struct subject {
     const struct group *group;
     const struct rule_conf *rule;
-    const struct alerting_rule *alerting; // the rule that owns `alert`
+    const struct alerting_rule *alerting; // NULL for a recording rule, or in a resting group
     const struct rule_alert *alert;       // NULL to plot all series of the rule
 };
 
-// The queries of a graph, in their order. query_of() says which of them are sent: two for a rule
-// with few series. For a wide rule, at most four queries cover the range, and one covers its last
-// step.
+// The queries of a graph, in their order. query_of() says which of them are sent. Those with NOW in
+// their name are instant queries, since the last step of a long range is many minutes old.
 enum stage {
     STAGE_TOP_CONDITION,
     STAGE_TOP_VALUES,
+    STAGE_CONDITION_NOW,
     STAGE_WHOLE_VALUES,
     STAGE_OTHER_VALUES,
     STAGE_WHOLE_CONDITION,
-    STAGE_TOTAL, // From here on, the graph is also sent if a query fails.
+    STAGE_OPTIONAL, // From here on, the graph is also sent if a query fails.
+    STAGE_VALUES_NOW = STAGE_OPTIONAL,
+    STAGE_PERIODS,
+    STAGE_TOTAL_NOW,
+    STAGE_MATCHING_NOW,
     STAGE_MATCHING,
     STAGE_COUNT,
 };
@@ -38,6 +43,7 @@ struct graph {
     struct vmalert *v;
     struct http_exchange *x;
     struct rule_files *files; // keeps the group settings in `request` alive
+    const struct group_conf *conf;
     const struct rule_conf *rule;
     bool is_of_alert;
     struct graph_query queries;
@@ -49,8 +55,12 @@ struct graph {
         struct arena mem;
     } answers[STAGE_COUNT];
     struct query_request request;
-    time_ns start;       // of the whole range
-    struct query *query; // the query in progress, or NULL
+    dur_ns lookback; // for graph_with_lookback; 0 if the datasource rejects such queries
+    bool is_widened; // the query in progress is from graph_with_lookback
+    struct web_periods periods;
+    str periods_query;
+    struct query *query;             // the query in progress, or NULL
+    const struct datasource *source; // of `query`
     struct timer timeout;
     struct buf body;
     struct json_writer w;
@@ -70,6 +80,15 @@ static void find_alert(struct subject *s, uint64_t id)
         const struct rule_alert *alert = r ? alerting_find(r, id) : NULL;
         if (alert || (r && alerting_has_had(r, id)))
             *s = (struct subject){s->group, r->rule.conf, r, alert};
+    }
+}
+
+static void find_rule(struct subject *s, uint64_t id)
+{
+    s->rule = group_conf_find_rule(s->group->conf, id);
+    for (size_t i = 0; i < s->group->rule_count; i++) {
+        if (any_rule_base(&s->group->rules[i])->conf->id == id)
+            s->alerting = s->group->rules[i].alerting;
     }
 }
 
@@ -118,6 +137,8 @@ static void put_head(struct graph *g, const struct subject *s, const struct thre
     put_seconds(w, "keep_firing_for", s->rule->keep_firing_for_ns);
     put_seconds(w, "start", g->request.start);
     put_seconds(w, "end", g->request.end);
+    put_seconds(w, "now", g->request.ts);
+    json_member_bool(w, "of_one_alert", g->is_of_alert);
     put_seconds(w, "step", g->request.step);
     if (t->looser.n)
         json_member_f64(w, "recovery_threshold", t->recovers_at);
@@ -197,14 +218,18 @@ static void put_stage(struct graph *g, const char *key, enum stage stage)
     put_result(&g->w, key, result, is_chosen ? &g->choice : NULL, is_chosen || is_cut(result));
 }
 
+static void put_count(struct graph *g, const char *key, enum stage stage)
+{
+    const struct query_result *result = result_of(g, stage);
+    if (g->answers[stage].is_known)
+        json_member_f64(&g->w, key, result->count ? result->series->samples->value : 0);
+}
+
 static void put_counts(struct graph *g)
 {
-    const struct query_result *total = result_of(g, STAGE_TOTAL),
-                              *matching = result_of(g, STAGE_MATCHING);
-    if (g->answers[STAGE_TOTAL].is_known) {
-        const struct series *s = total->series;
-        json_member_f64(&g->w, "total", total->count ? s->samples[s->sample_count - 1].value : 0);
-    }
+    const struct query_result *matching = result_of(g, STAGE_MATCHING);
+    put_count(g, "total", STAGE_TOTAL_NOW);
+    put_count(g, "matching_now", STAGE_MATCHING_NOW);
     if (g->answers[STAGE_MATCHING].is_known) {
         json_put_key(&g->w, S("matching"));
         put_series(&g->w, matching->count ? matching->series : &(struct series){0});
@@ -216,16 +241,31 @@ static bool plots_whole_expression(const struct graph *g)
     return str_eq(g->queries.values, g->queries.condition);
 }
 
+// Returns the stage whose result is plotted. A later query improves on the earlier ones.
+static enum stage plotted_stage(const struct graph *g)
+{
+    static const enum stage STAGES[] = {STAGE_OTHER_VALUES, STAGE_WHOLE_VALUES, STAGE_TOP_VALUES};
+    for (size_t i = 0; i < ARRAY_LEN(STAGES); i++) {
+        if (g->answers[STAGES[i]].is_known)
+            return STAGES[i];
+    }
+    return STAGE_TOP_CONDITION;
+}
+
 static void put_tail(struct graph *g)
 {
-    enum stage values = STAGE_OTHER_VALUES, condition = STAGE_WHOLE_CONDITION;
-    while (values > STAGE_TOP_CONDITION && !g->answers[values].is_known)
-        values--; // a later query improves on the earlier ones
+    enum stage values = plotted_stage(g), condition = STAGE_WHOLE_CONDITION;
     if (!g->answers[condition].is_known)
         condition = plots_whole_expression(g) ? values : STAGE_TOP_CONDITION;
     put_stage(g, "values", values);
     put_stage(g, "condition", condition);
+    if (g->answers[STAGE_VALUES_NOW].is_known)
+        put_stage(g, "latest", STAGE_VALUES_NOW);
     put_counts(g);
+    web_periods_add_result(&g->periods, result_of(g, STAGE_PERIODS));
+    web_periods_put(&g->periods, &g->w);
+    if (g->answers[STAGE_PERIODS].is_known)
+        json_member_bool(&g->w, "has_alerts_series", result_of(g, STAGE_PERIODS)->count > 0);
     json_object_end(&g->w);
 }
 
@@ -234,7 +274,7 @@ static void put_tail(struct graph *g)
 static void graph_free(struct graph *g)
 {
     if (g->query)
-        g->v->hooks.datasource.cancel(g->query);
+        g->source->cancel(g->query);
     list_remove(&g->link);
     env_timer_cancel(g->v->env, &g->timeout);
     rule_files_unref(g->files);
@@ -260,7 +300,7 @@ static void respond(struct graph *g)
 static void on_timeout(void *owner)
 {
     struct graph *g = owner;
-    if (g->stage >= STAGE_TOTAL)
+    if (g->stage >= STAGE_OPTIONAL)
         respond(g);
     else
         fail(g, 504, S("the datasource is too slow for this range"));
@@ -277,14 +317,21 @@ static str query_of(const struct graph *g)
         return q->condition;
     case STAGE_TOP_VALUES:
         return has_operand && !do_many_match ? q->values : S("");
+    case STAGE_CONDITION_NOW:
+        return is_wide(g) ? q->condition : S("");
     case STAGE_WHOLE_VALUES:
         return g->choice.values;
     case STAGE_OTHER_VALUES: // In `time() > expiry`, the plotted operand lacks the chosen labels.
         return do_many_match && result_of(g, STAGE_WHOLE_VALUES)->count == 0 ? q->values : S("");
     case STAGE_WHOLE_CONDITION:
         return has_operand && do_many_match ? g->choice.condition : S("");
-    case STAGE_TOTAL:
+    case STAGE_VALUES_NOW:
+        return plotted_stage(g) == STAGE_WHOLE_VALUES ? g->choice.values : q->values;
+    case STAGE_PERIODS:
+        return g->periods_query;
+    case STAGE_TOTAL_NOW:
         return is_counted ? graph_count_query(q->plotted, g->x->mem) : S("");
+    case STAGE_MATCHING_NOW:
     case STAGE_MATCHING: // q->expr would have the recovery threshold
         return is_counted && !g->rule->is_recording ? graph_count_query(g->rule->expr, g->x->mem)
                                                     : S("");
@@ -296,20 +343,48 @@ static str query_of(const struct graph *g)
 
 static void on_result(void *owner, const struct query_outcome *outcome, const struct err *err);
 
+// ALERTS is read from where a restore would read it (rules/group/restore.c).
+static void use_remote_read(struct graph *g, struct query_request *request)
+{
+    g->source = g->v->hooks.remote_read;
+    if (request->datasource.n) { // the group's parameters and headers are meant for that server
+        request->datasource = S("");
+        request->params = NULL;
+        request->header_count = 0;
+    } else {
+        request->header_count -= g->conf->has_source_tenants;
+    }
+}
+
+static void send_query(struct graph *g, str expr)
+{
+    struct query_request request = g->request;
+    request.is_range = g->stage != STAGE_CONDITION_NOW && g->stage != STAGE_VALUES_NOW &&
+                       g->stage != STAGE_TOTAL_NOW && g->stage != STAGE_MATCHING_NOW;
+    str widened = request.is_range && g->lookback >= DUR_SECONDS(1)
+                      ? graph_with_lookback(expr, g->lookback, g->x->mem)
+                      : S("");
+    g->is_widened = widened.n > 0;
+    request.expr = g->is_widened ? widened : expr;
+    g->source = &g->v->hooks.datasource;
+    if (g->stage == STAGE_PERIODS && g->v->hooks.remote_read)
+        use_remote_read(g, &request);
+    g->query = g->source->start(g->source->owner, &request, on_result, g);
+}
+
 // Sends the next query that the graph needs, or else the response.
 static void proceed(struct graph *g)
 {
-    const struct datasource *source = &g->v->hooks.datasource;
     for (; g->stage < STAGE_COUNT; g->stage++) {
         if (g->stage == STAGE_WHOLE_VALUES && is_wide(g))
-            g->choice = graph_choose(&g->queries, result_of(g, STAGE_TOP_CONDITION),
+            g->choice = graph_choose(&g->queries, result_of(g, STAGE_CONDITION_NOW),
+                                     result_of(g, STAGE_TOP_CONDITION),
                                      result_of(g, STAGE_TOP_VALUES), g->x->mem);
-        g->request.expr = query_of(g);
-        if (g->request.expr.n == 0)
-            continue;
-        g->request.start = g->stage == STAGE_TOTAL ? g->request.end - g->request.step : g->start;
-        g->query = source->start(source->owner, &g->request, on_result, g);
-        return;
+        str expr = query_of(g);
+        if (expr.n) {
+            send_query(g, expr);
+            return;
+        }
     }
     respond(g);
 }
@@ -323,7 +398,14 @@ static void on_result(void *owner, const struct query_outcome *outcome, const st
         g->answers[g->stage].result = *outcome->result;
         g->answers[g->stage].mem = *outcome->mem;
         *outcome->mem = (struct arena){0};
-    } else if (g->stage < STAGE_TOTAL) {
+    } else if (g->is_widened && err->detail == ERR_DETAIL_QUERY) {
+        struct group *group = vmalert_find_group(g->v, g->conf->id);
+        if (group && outcome->status == 400) // VictoriaMetrics reports its limits with 422
+            group->has_only_promql = true;
+        g->lookback = 0; // a server that reads only PromQL has the same lookback in all queries
+        proceed(g);
+        return;
+    } else if (g->stage < STAGE_OPTIONAL) {
         fail(g, 502, err_str(err));
         return;
     }
@@ -336,12 +418,25 @@ static struct query_request range_request(const struct group_conf *conf, dur_ns 
 {
     struct query_request request = rule_group_request(conf, S(""), now);
     dur_ns step = MAX(MIN(conf->interval, DUR_MINUTES(1)), range / WEB_GRAPH_STEPS_MAX);
-    request.is_range = true;
     request.step = (step + DUR_SECONDS(1) - 1) / DUR_SECONDS(1) * DUR_SECONDS(1);
     request.end = now - now % request.step;
     request.start = request.end - range / request.step * request.step;
     request.series_max = (uint64_t)GRAPH_SERIES_MAX * (WEB_GRAPH_STEPS_MAX + 1);
     return request;
+}
+
+static void start_periods(struct graph *g, const struct subject *s)
+{
+    g->periods.start = g->request.start;
+    g->periods.now = g->request.ts;
+    g->periods.step = g->request.step;
+    if (!s->alerting)
+        return;
+    g->periods_query = web_periods_query(&g->periods, s->alerting, s->alert, g->x->mem);
+    map_each (const struct rule_alert, a, &s->alerting->alerts) {
+        if (!s->alert || a == s->alert)
+            web_periods_add_alert(&g->periods, s->alerting, a);
+    }
 }
 
 static bool start(struct vmalert *v, struct http_exchange *x, const struct subject *s,
@@ -365,12 +460,16 @@ static bool start(struct vmalert *v, struct http_exchange *x, const struct subje
     *g = (struct graph){.v = v,
                         .x = x,
                         .files = rule_files_ref(s->group->files),
+                        .conf = s->group->conf,
                         .rule = s->rule,
                         .is_of_alert = s->alert != NULL,
                         .queries = queries,
                         .request = range_request(s->group->conf, range, env_now(v->env)),
                         .w = {.out = &g->body}};
-    g->start = g->request.start;
+    struct query_request instant = rule_group_request(g->conf, S(""), g->request.ts);
+    if (g->conf->dialect != DIALECT_PROMETHEUS && !s->group->has_only_promql)
+        g->lookback = datasource_settings(&v->hooks.datasource, &instant).vm_lookback;
+    start_periods(g, s);
     g->request.is_exact = t.looser.n > 0;
     g->request.requester = &v->web.graphs;
     list_append(&v->web.graphs, &g->link);
@@ -402,12 +501,12 @@ void web_graph(struct vmalert *v, struct http_exchange *x)
         return;
     }
     struct subject s = {.group = vmalert_find_group(v, group_id)};
-    if (s.group && s.group->is_resting && is_of_alert && web_cluster_pass_on(v, x, s.group))
+    if (s.group && s.group->is_resting && web_cluster_pass_on(v, x, s.group))
         return;
     if (s.group && is_of_alert)
         find_alert(&s, id);
     else if (s.group)
-        s.rule = group_conf_find_rule(s.group->conf, id);
+        find_rule(&s, id);
     if (!s.rule)
         web_api_reject(v, x, 404, S("no such rule or alert is known"));
     else if (v->stop.phase >= STOP_CLOSING)

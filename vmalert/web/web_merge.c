@@ -40,10 +40,11 @@ static void read_item(struct web_merge *m, struct json_reader *r)
     static const char *const KEYS[2][KEY_COUNT] = {{"id", "group_id", "rule_id"},
                                                    {"name", "file", "id"}};
     struct merged_item item = {.text.p = r->p};
+    bool of_groups = str_eq(m->name, S("groups"));
     str key;
     for (json_read_object(r); json_read_member(r, &key);) {
         size_t i = 0;
-        while (i < KEY_COUNT && !str_eq(key, str_c(KEYS[m->of_groups][i])))
+        while (i < KEY_COUNT && !str_eq(key, str_c(KEYS[of_groups][i])))
             i++;
         if (i < KEY_COUNT) {
             item.keys[i] = json_read_str(r);
@@ -71,23 +72,18 @@ static void enter(struct json_reader *r, str wanted)
     json_reader_fail(r);
 }
 
-static str list_name(const struct web_merge *m)
-{
-    return m->of_groups ? S("groups") : S("alerts");
-}
-
 bool web_merge_add(struct web_merge *m, str body, struct err *err)
 {
     struct json_reader r = json_reader_of(arena_str(&m->mem, body), &m->mem);
     size_t before = m->count;
     enter(&r, S("data"));
-    enter(&r, list_name(m));
+    enter(&r, m->name);
     for (json_read_array(&r); json_read_item(&r);)
         read_item(m, &r);
     if (!r.has_failed)
         return true;
     m->count = before;
-    return err_set(err, ERR_SYNTAX, "its response is not a list of %.*s", STR(list_name(m)));
+    return err_set(err, ERR_SYNTAX, "its response is not a list of %.*s", STR(m->name));
 }
 
 void web_merge_warn(struct web_merge *m, str text)
@@ -122,7 +118,7 @@ bool web_merge_put(struct web_merge *m, size_t limit, size_t page, struct buf *o
 {
     struct json_writer w = {.out = out};
     struct web_listing listing = {
-        .name = list_name(m), .limit = limit, .page = page, .warnings = buf_str(&m->warnings)};
+        .name = m->name, .limit = limit, .page = page, .warnings = buf_str(&m->warnings)};
     if (m->count)
         qsort(m->items, m->count, sizeof(*m->items), compare_items);
     for (size_t i = 0; i < m->count; i++) {

@@ -8,7 +8,7 @@
 #include "base/core/err.h"
 
 struct web_merge {
-    bool of_groups; // true for a list of groups, false for alerts
+    str name; // the list's JSON key, such as "groups"
     struct arena mem;
     struct merged_item *items;
     size_t count, cap;

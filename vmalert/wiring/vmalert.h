@@ -50,6 +50,7 @@ struct vmalert_web {
     struct web_stats stats;
     struct list gatherings;  // requests that wait for other shard members (web/web_cluster.h)
     struct list graphs;      // requests that wait for the datasource (web/web_graph.h)
+    struct list matches;     // likewise (web/web_matches.h)
     struct list live_checks; // requests that run the linter's live checks (web/web_lint.h)
 };
 
@@ -237,6 +238,8 @@ void vmalert_reload_done(struct vmalert_reload *r, struct env *env);
 // Call after the HTTP servers have started and before the groups start.
 bool vmalert_cluster_init(struct vmalert *v, struct err *err);
 void vmalert_cluster_free(struct vmalert *v); // call before freeing the groups
+// Returns the first group with an alerting rule, searching from `index` and wrapping around.
+const struct group_conf *vmalert_pick_alerting_group(void *owner, size_t index);
 
 // ---- vmalert_link.c ----------------------------------------------------------------------------
 

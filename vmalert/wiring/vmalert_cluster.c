@@ -53,8 +53,7 @@ static void collect(void *owner)
 
 // ---- notifier probes ----------------------------------------------------------------------------
 
-// Returns the first group with an alerting rule, searching from `index` and wrapping around.
-static const struct group_conf *pick_alerting_group(void *owner, size_t index)
+const struct group_conf *vmalert_pick_alerting_group(void *owner, size_t index)
 {
     const struct vmalert *v = owner;
     for (size_t i = 0; i < v->group_count; i++) {
@@ -80,7 +79,7 @@ static void probe_notifiers(struct vmalert *v)
         .notifiers = v->notifiers,
         .interval = v->opt->cluster_peer_timeout / 2,
         .timeout = v->opt->cluster_peer_timeout,
-        .pick_group = pick_alerting_group,
+        .pick_group = vmalert_pick_alerting_group,
         .on_result = on_notifier_probe,
         .owner = v,
     });

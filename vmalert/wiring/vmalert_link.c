@@ -15,13 +15,25 @@ bool vmalert_link_init(struct vmalert *v, struct err *err)
     return true;
 }
 
+// Without -external.url, a link leads to vmalert's own server, which needs -http.pathPrefix. The
+// path from -external.alert.source may have that prefix already.
+static void put_path(const struct vmalert *v, str path, struct buf *out)
+{
+    str prefix = server_flags_path_prefix(&v->opt->server);
+    bool has_prefix = str_starts(path, prefix) && str_starts(str_skip(path, prefix.n), S("/"));
+    if (v->opt->external_url.n == 0 && prefix.n && !has_prefix)
+        buf_printf(out, "/%.*s", STR(prefix));
+    buf_put_c(out, '/');
+    buf_put(out, path);
+}
+
 void vmalert_alert_link(void *owner, const struct group *g, const struct alerting_rule *rule,
                         const struct rule_alert *a, struct buf *out)
 {
     struct vmalert *v = owner;
     buf_put(out, v->shared.templates.external_url_full);
     if (v->opt->external_alert_source.n == 0) {
-        buf_put(out, S("/vmalert/alert?group_id="));
+        put_path(v, S("vmalert/alert?group_id="), out);
         buf_put_u64(out, g->conf->id);
         buf_put(out, S("&alert_id="));
         buf_put_u64(out, a->id);
@@ -52,6 +64,6 @@ void vmalert_alert_link(void *owner, const struct group *g, const struct alertin
                          &path, &err) != RULE_EXPAND_OK)
         log_printf(&v->env->log, LOG_ERROR, LOG_WHERE, "cannot template alert source: %.*s",
                    STR(err_str(&err)));
-    buf_printf(out, "/%.*s", STR(path));
+    put_path(v, path, out);
     arena_done(&mem);
 }

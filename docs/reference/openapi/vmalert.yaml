@@ -63,7 +63,7 @@ paths:
     get:
       operationId: getRule
       summary: Read a rule with its recent evaluations
-      parameters: [{$ref: '#/components/parameters/group_id'}, {$ref: '#/components/parameters/rule_id'}]
+      parameters: [{$ref: '#/components/parameters/group_id'}, {$ref: '#/components/parameters/rule_id'}, {$ref: '#/components/parameters/extended_states'}]
       responses:
         '200': {description: The rule., content: {application/json: {schema: {$ref: '#/components/schemas/Rule'}}}}
         '400': {description: A parameter is invalid., content: {text/plain: {schema: {type: string}}}}
@@ -85,6 +85,7 @@ paths:
     get:
       operationId: getNotifiers
       summary: List the Alertmanagers
+      parameters: [{$ref: '#/components/parameters/check'}]
       responses:
         '200':
           description: The notifiers by kind of discovery.
@@ -112,6 +113,30 @@ paths:
         '400': {description: A parameter is invalid., content: {text/plain: {schema: {type: string}}}}
         '404': {description: No such object is loaded., content: {text/plain: {schema: {type: string}}}}
         '429': {description: Too many graphs are being queried., content: {text/plain: {schema: {type: string}}}}
+        '502': {description: The query failed., content: {text/plain: {schema: {type: string}}}}
+        '504': {description: The datasource is too slow., content: {text/plain: {schema: {type: string}}}}
+  /api/v1/lookup:
+    get:
+      operationId: lookUp
+      summary: Find a rule or alert by its ID, in any group (Tocsin only)
+      description: A group's ID changes with its interval or its file, but the IDs of its rules and alerts stay. An invalid ID matches nothing.
+      parameters:
+        - {$ref: '#/components/parameters/optionalRule'}
+        - {$ref: '#/components/parameters/optionalAlert'}
+        - {$ref: '#/components/parameters/cluster'}
+      responses:
+        '200': {description: The rules that have this ID or this alert., content: {application/json: {schema: {$ref: '#/components/schemas/LookupResponse'}}}}
+  /api/v1/matches:
+    get:
+      operationId: getMatches
+      summary: Ask the datasource which rules of a group match no series (Tocsin only)
+      parameters: [{$ref: '#/components/parameters/group_id'}]
+      responses:
+        '200':
+          description: The IDs of the rules that have selectors, none of which finds a series.
+          content: {application/json: {schema: {type: object, required: [unmatched], properties: {unmatched: {type: array, items: {type: string}}}}}}
+        '404': {description: No such group of type prometheus is loaded., content: {text/plain: {schema: {type: string}}}}
+        '429': {description: Too many groups are being queried., content: {text/plain: {schema: {type: string}}}}
         '502': {description: The query failed., content: {text/plain: {schema: {type: string}}}}
         '504': {description: The datasource is too slow., content: {text/plain: {schema: {type: string}}}}
   /api/v1/lint:
@@ -281,7 +306,7 @@ components:
     state:
       name: state
       in: query
-      description: Comma-separated states, from firing, pending, inactive, ok, nomatch and unhealthy.
+      description: Comma-separated states, from firing, pending, inactive, ok, nomatch and unhealthy. With extended_states, unhealthy omits the rules that have alerts.
       schema: {type: string}
     filter: {name: filter, in: query, description: Another name for state., schema: {type: string}}
     search: {name: search, in: query, description: 'Text to find in the names of groups, files and rules, ignoring case.', schema: {type: string}}
@@ -297,6 +322,11 @@ components:
       name: cluster
       in: query
       description: Whether to merge the results of all shard members (Tocsin only).
+      schema: {type: boolean, default: false}
+    check:
+      name: check
+      in: query
+      description: Whether to add health and problem, and to post an empty list to each idle notifier. A later response has the result (Tocsin only).
       schema: {type: boolean, default: false}
     range: {name: range, in: query, description: 'How far back to query, from 1m to 7d.', schema: {type: string, default: 1h}}
     authKey:
@@ -459,10 +489,31 @@ components:
         labels: {type: object, additionalProperties: {type: string}, description: Its labels after relabeling.}
         lastError: {type: string, description: Empty if the last request succeeded.}
         lastRejection: {type: string, description: Why it recently rejected new alerts.}
+        health: {type: string, enum: [ok, err, rejects, discards, unknown], description: 'Only with check. It is ok if a request has succeeded within the last minute.'}
+        problem: {type: string, description: Why health is err or rejects.}
+    LookupResponse:
+      type: object
+      description: The result of a lookup.
+      required: [status, data]
+      properties:
+        status: {type: string, enum: [success]}
+        warnings: {type: array, items: {type: string}, description: Shard members whose results are missing.}
+        data: {type: object, required: [matches], properties: {matches: {type: array, items: {$ref: '#/components/schemas/Match'}}}}
+    Match:
+      type: object
+      description: A rule that a lookup has found.
+      required: [group_id, rule_id, group_name, file]
+      properties:
+        group_id: {type: string}
+        rule_id: {type: string}
+        group_name: {type: string}
+        file: {type: string}
+        tenant: {type: string}
+        state: {type: string, enum: [pending, firing, inactive], description: The state of the alert. Only with alert_id.}
     Graph:
       type: object
       description: The recent values of a rule or alert. Times are Unix seconds, and durations are seconds.
-      required: [rule_id, name, type, plotted, for, keep_firing_for, start, end, step, thresholds, values, condition]
+      required: [rule_id, name, type, plotted, for, keep_firing_for, start, end, now, step, of_one_alert, thresholds, values, condition, periods]
       properties:
         rule_id: {type: string}
         name: {type: string}
@@ -471,15 +522,29 @@ components:
         for: {type: number}
         keep_firing_for: {type: number}
         start: {type: number}
-        end: {type: number}
+        end: {type: number, description: The time of the last step.}
+        now: {type: number, description: 'The time of `latest`, `total` and `matching_now`.'}
+        of_one_alert: {type: boolean, description: 'False for a rule, and for an alert whose labels are no longer known.'}
         step: {type: number}
         recovery_threshold: {type: number, description: 'If the rule has one. In `condition`, it replaces the first threshold.'}
         firing_since: {type: number, description: For a firing alert of a rule with a recovery threshold.}
         thresholds: {type: array, items: {$ref: '#/components/schemas/Threshold'}, description: The constants that the rule compares with.}
         values: {$ref: '#/components/schemas/GraphResult', description: The values of the plotted expression.}
         condition: {$ref: '#/components/schemas/GraphResult', description: The points at which the whole expression had a result.}
-        total: {type: number, description: 'The number of series of the plotted expression at the end of the range. Only for a rule with at least 12 series, and only if the datasource counts them in time.'}
+        latest: {$ref: '#/components/schemas/GraphResult', description: The present values of the plotted series. It is missing if that query has failed.}
+        periods: {type: array, items: {$ref: '#/components/schemas/Period'}, description: 'When an alert was pending or firing, by the alerts in memory and by the series ALERTS.'}
+        has_alerts_series: {type: boolean, description: Whether ALERTS has samples in the range. It is missing if ALERTS could not be read.}
+        matching_now: {type: number, description: 'The number of series that meet the condition now, under the same conditions as `matching`.'}
+        total: {type: number, description: 'The present number of series of the plotted expression. Only for a rule with at least 12 series, and only if the datasource counts them in time.'}
         matching: {$ref: '#/components/schemas/Series', description: 'The number of series that meet the condition at each step. A step without a point has none. Only for an alerting rule, under the same conditions as `total`.'}
+    Period:
+      type: object
+      description: A time in which an alert was pending or firing, rounded outwards to whole steps.
+      required: [state, from, to]
+      properties:
+        state: {type: string, enum: [pending, firing]}
+        from: {type: number}
+        to: {type: number}
     Threshold:
       type: object
       description: A comparison with a constant.

@@ -90,6 +90,12 @@ static void plot(UNUSED const void *context, str input, struct arena *mem, struc
     buf_put_c(out, '\n');
 }
 
+static void look_back(UNUSED const void *context, str input, struct arena *mem, struct buf *out)
+{
+    str widened = graph_with_lookback(input, DUR_MINUTES(5), mem);
+    expected_put(out, widened.n ? widened : S("unchanged"));
+}
+
 static void problems_of_logsql(UNUSED void **state)
 {
     recorded_check(RULES_EXPECTED "logsql.cases", check_logsql, NULL);
@@ -120,12 +126,18 @@ static void queries_of_graphs(UNUSED void **state)
     recorded_check(RULES_EXPECTED "graphs.cases", plot, NULL);
 }
 
+static void lookbacks_of_graphs(UNUSED void **state)
+{
+    recorded_check(RULES_EXPECTED "graph_lookbacks.cases", look_back, NULL);
+}
+
 int test_syntax_tables(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(problems_of_logsql),      cmocka_unit_test(facts_of_logsql),
         cmocka_unit_test(problems_of_graphite),    cmocka_unit_test(promql_and_metricsql),
         cmocka_unit_test(filters_are_pushed_down), cmocka_unit_test(queries_of_graphs),
+        cmocka_unit_test(lookbacks_of_graphs),
     };
     return run_group("syntax_tables", tests);
 }

@@ -10,7 +10,7 @@ static void a_replica_without_datasource_does_not_hide_the_others(void **state)
 {
     (void)state;
     defer(buf_done) struct buf out = {0};
-    struct web_merge m = {.of_groups = true};
+    struct web_merge m = {.name = S("groups")};
     assert_true(web_merge_add(&m, LISTING(GROUP("1", "ok")), NULL));
     assert_true(web_merge_add(&m, LISTING(GROUP("3", "err")), NULL));
     assert_true(web_merge_add(&m, LISTING(GROUP("2", "ok")), NULL));
@@ -23,7 +23,7 @@ static void a_broken_response_adds_nothing(UNUSED void **state)
 {
     const str bodies[] = {S("{}"), S("{\"data\":{}}"), LISTING(GROUP("1", "ok") ",1")};
     for (size_t i = 0; i < ARRAY_LEN(bodies); i++) {
-        defer(web_merge_done) struct web_merge m = {.of_groups = true};
+        defer(web_merge_done) struct web_merge m = {.name = S("groups")};
         struct err err = ERR_INIT;
         assert_false(web_merge_add(&m, bodies[i], &err));
         check_err(&err, "its response is not a list of groups");

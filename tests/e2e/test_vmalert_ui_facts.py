@@ -1,0 +1,256 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What vmalert's pages state is true, with a real Prometheus, a real VictoriaMetrics and three Alertmanagers."""
+
+import json
+import os
+import time
+import unittest
+import urllib.parse
+
+import browser
+from harness import am_config, request, wait_for
+from night import PageTest
+from past_series import HOUR, MINUTE, NOW, PROMETHEUS, prometheus_with, victoria_metrics_with
+
+PICTURES = os.environ.get("TOCSIN_PICTURES")  # a directory for screenshots
+
+
+def series(name, value, first=2 * HOUR, last=-20 * MINUTE, **labels):
+    return {"__name__": name, **labels}, first, last, value if callable(value) else lambda _: value
+
+
+SERIES = [series("steady", 95), series("ratio", 0.9999499), series("bytes", 6e9), series("clock", lambda ago: 10000 - ago),
+          series("ALERTS", 1, 40 * MINUTE, 30 * MINUTE, alertname="Past", alertgroup="slow", alertstate="firing"),
+          *(series("heat", lambda ago: 60 if ago < 5 * MINUTE else 20, host=f"hot-{i}") for i in range(30)),
+          *(series("heat", lambda ago: 99 if 20 * MINUTE < ago < 30 * MINUTE else 20, host=f"well-{i}") for i in range(12))]
+FAST = {"Firing": "steady > 90", "Quiet": "steady > 99", "Misspelt": "staedy > 90", "NoSuchJob": 'rate(steady{job="x"}[5m]) > 1',
+        "Ratio": "ratio < 0.99995", "Bytes": "bytes > 5e9", "Clock": "clock < 0", "Hot": "heat > 50"}
+
+
+def rules(interval="1s"):
+    return json.dumps({"groups": [
+        {"name": "fast", "interval": interval, "rules": [{"alert": name, "expr": expr} for name, expr in FAST.items()] + [
+            {"alert": "Patient", "expr": "steady > 90", "for": "3h"}]},
+        {"name": "slow", "interval": "30s", "rules": [{"alert": "Past", "expr": "steady > 99"}]}]})
+
+
+class Pages(PageTest):
+    def rule(self, name, vmalert=None):
+        groups = (vmalert or self.vmalert).get("/api/v1/rules").json()["data"]["groups"]
+        return next(r for g in groups for r in g["rules"] if r["name"] == name)
+
+    def alert(self, name, vmalert=None):
+        return wait_for("the alert", lambda: self.rule(name, vmalert).get("alerts"))[0]
+
+    def go(self, path, vmalert=None):
+        vmalert = vmalert or self.vmalert
+        self.page.go(f"http://{vmalert.address}{vmalert.prefix}/vmalert/{path}")
+
+    def go_to_rule(self, name, vmalert=None):
+        rule = self.rule(name, vmalert)
+        self.go(f"rule?group_id={rule['group_id']}&rule_id={rule['id']}", vmalert)
+        self.page.wait("document.querySelector('.graph svg')")
+
+    def texts(self, selector):
+        return self.page.evaluate(f"[...document.querySelectorAll({json.dumps(selector)})].map((e) => e.textContent)")
+
+    def wait_total(self, name, count):
+        self.page.wait(f"[...document.querySelectorAll('.total')].some((e) => e.textContent === '{count}{name}')")
+
+    def check_looks(self, name):
+        self.page.check_barriers()
+        for size in (browser.NARROW, browser.WIDE) if PICTURES else ():
+            self.page.look(size)
+            self.page.wait("[...document.querySelectorAll('.graph svg')].every((g) => g.viewBox.baseVal.width === g.clientWidth)")
+            self.page.screenshot(os.path.join(PICTURES, f"{type(self).__name__}-{name}-{size[0]}.png"))
+
+
+class EitherServer:
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.source = cls.start_source(cls.world, SERIES)
+        cls.vmalert = cls.start("vmalert", rules())
+
+    @classmethod
+    def start(cls, name, text, **options):
+        flags = ["-notifier.blackhole", "-rule.evalDelay=0s", "-group.maxStartDelay=1s"]
+        return cls.world.vmalert(name, text, cls.source.address, [], flags=flags, **options).start()
+
+    def periods(self, state):
+        """Each as its two ends, in shares of the plot's width."""
+        return self.page.evaluate("""((grid, d) => [...d.matchAll(/M([-0-9.]+) [0-9]+H([0-9.]+)/g)].map((m) => [m[1], m[2]]
+            .map((x) => Math.round((x - grid.x) / grid.width * 10) / 10 + 0)))
+            (document.querySelector('.grid').getBBox(), document.querySelector('.period.%s').getAttribute('d'))""" % state)
+
+    def test_rules_that_match_no_series(self):
+        self.alert("Patient")
+        self.go("groups?state=nomatch")
+        self.page.wait_text("2 rules in 1 group")
+        self.assertEqual(self.texts(".rule b"), ["Misspelt", "NoSuchJob"])
+        self.check_looks("nomatch")
+        self.go_to_rule("Misspelt")
+        self.page.wait_text("The expression matches no series")
+        self.assertEqual(self.texts(".verdict[data-kind=good]"), [])
+        self.go_to_rule("Quiet")
+        self.page.wait_text("Inactive", ".verdict[data-kind=good]")
+
+    def test_a_rule_that_has_never_fired_is_not_painted_red(self):
+        self.alert("Patient")
+        self.go_to_rule("Patient")
+        self.assertEqual((self.periods("firing"), self.periods("pending")), ([], [[1, 1]]))
+        self.page.wait_text("Earlier alerts may be missing")
+
+    def test_earlier_periods_come_from_the_series_alerts(self):
+        self.go_to_rule("Past")
+        (begin, end), = self.periods("firing")
+        shift = (time.time() - NOW) / HOUR
+        self.assertAlmostEqual(begin, 20 / 60 - shift, delta=0.07)
+        self.assertAlmostEqual(end, 30 / 60 - shift, delta=0.07)
+        self.page.click("6h")
+        self.page.wait_text("in steps of 1 min")
+        self.assertEqual(len(self.periods("firing")), 1)
+
+    def test_thresholds_and_values_keep_their_digits(self):
+        self.go_to_rule("Ratio")
+        self.assertEqual((self.texts("text.threshold"), self.texts(".legend b")), (["< 0.99995"], ["0.9999499"]))
+        ticks = self.texts("text.value")
+        self.assertEqual(len(set(ticks)), len(ticks))
+        self.check_looks("ratio")
+        self.go_to_rule("Bytes")
+        self.assertEqual(self.texts("text.threshold"), ["> 5,000,000,000"])
+        self.assertIn("5G", self.texts("text.value"))
+
+    def test_the_latest_values_of_a_week_are_current(self):
+        self.go_to_rule("Clock")
+        began = time.time()
+        self.page.click("7d")
+        self.page.wait_text("28 min")
+        value, = self.texts(".legend b")
+        self.assertRegex(value, "^[0-9,]+$")
+        self.assertGreaterEqual(int(value.replace(",", "")), 10000 + began - NOW - MINUTE)
+
+    def test_the_series_that_fire_now_are_drawn(self):
+        self.go_to_rule("Hot")
+        self.assertEqual([name.split("-")[0] for name in self.texts(".legend span")], ["host=hot"] * 12)
+        self.page.wait_text("30 of 42 series meet the condition")
+        self.check_looks("wide")
+
+    def test_without_the_datasource(self):
+        self.alert("Patient")
+        self.go_to_rule("Firing")
+        self.source.stop()
+        self.addCleanup(lambda: wait_for("the rules", lambda: self.rule("Patient")["health"] == "ok"))
+        self.addCleanup(self.source.start)
+        with self.subTest("the former plot goes"):
+            self.page.click("6h")
+            self.page.wait_text("The graph cannot be shown")
+            self.assertEqual(self.texts(".graph svg"), [])
+        wait_for("the last rule to fail", lambda: self.rule("Patient")["health"] == "err")
+        with self.subTest("rules with alerts are unhealthy too"):
+            self.go("groups?state=unhealthy&search=fast")
+            self.wait_total("unhealthy", 9)
+            self.wait_total("firing", 4)
+            self.assertEqual(len(self.texts(".rule")), 9)
+            groups = self.vmalert.get("/api/v1/rules?state=unhealthy&rule_group[]=fast").json()["data"]["groups"]
+            self.assertEqual(len(groups[0]["rules"]), 9)
+        with self.subTest("Groups has a banner"):
+            self.page.wait_text("Evaluation fails for", ".verdict")
+            self.check_looks("unhealthy")
+
+
+@unittest.skipUnless(os.path.exists(PROMETHEUS), "Prometheus is not installed")
+class AgainstPrometheus(EitherServer, Pages):
+    start_source = staticmethod(prometheus_with)
+
+    def test_a_link_with_an_unknown_alert(self):
+        alert = self.alert("Firing")
+        for alert_id in alert["id"][:-3], "":
+            self.go(f"alert?group_id={alert['group_id']}&alert_id={alert_id}")
+            self.page.wait("document.querySelector('main h2')")
+            self.assertEqual(self.texts("main h2"), ["This alert is not known here"])
+        self.check_looks("unknown")
+
+    def test_links_outlast_a_change_of_the_interval(self):
+        vmalert = self.start("edited", rules())
+        self.addCleanup(vmalert.stop)
+        alert = self.alert("Firing", vmalert)
+        self.world.write("edited.rules.yml", rules("2s"))
+        self.assertEqual(request("POST", vmalert.address, "/-/reload").status, 200)
+        wait_for("the new group", lambda: self.alert("Firing", vmalert)["group_id"] != alert["group_id"])
+        for path in f"alert?alert_id={alert['id']}", f"rule?rule_id={alert['rule_id']}":
+            self.go(f"{path}&group_id={alert['group_id']}", vmalert)
+            self.page.wait_text("Firing", ".verdict")
+            self.page.wait("document.querySelector('svg .series')")
+        self.check_looks("moved")
+
+    def test_a_link_has_the_path_prefix(self):
+        vmalert = self.start("prefixed", rules(), prefix="/ops")
+        self.addCleanup(vmalert.stop)
+        link = urllib.parse.urlsplit(self.alert("Firing", vmalert)["source"])
+        self.page.go(f"http://{vmalert.address}{link.path}?{link.query}")
+        self.page.wait_text("Firing, active for", "body")
+
+    def test_notifiers_while_no_alert_is_sent(self):
+        sink = self.world.sink()
+        peers = [self.world.alertmanager(f"am{i}", am_config(sink.url("team"))) for i in range(3)]
+        for peer in peers:
+            peer.introduce([p for p in peers if p is not peer])
+            peer.start()
+        quiet = json.dumps({"groups": [{"name": "g", "interval": "1s", "rules": [{"alert": "Quiet", "expr": "steady > 99"}]}]})
+        vmalert = self.world.vmalert("sender", quiet, self.source.address, [p.address for p in peers]).start()
+        self.addCleanup(vmalert.stop)
+        ticks = "document.querySelectorAll('td .shape.good').length === %d"
+        self.go("notifiers", vmalert)
+        self.page.wait(ticks % 3)
+        peers[2].kill()
+        self.page.wait(ticks % 2)
+        self.check_looks("notifiers")
+        self.go("groups", vmalert)
+        self.page.wait_text("Sending alerts fails for 1 of 3 notifiers")
+
+        self.world.write("sender.rules.yml", quiet.replace("99", "90"))
+        request("POST", vmalert.address, "/-/reload")
+        wait_for("an alert to fail", lambda: "refused" in vmalert.get("/api/v1/notifiers").text)
+        self.world.write("sender.rules.yml", quiet.replace("Quiet", "Other"))
+        request("POST", vmalert.address, "/-/reload")
+        peers[2].start()
+        self.go("notifiers", vmalert)
+        self.page.wait(ticks % 3)
+
+
+class AgainstVictoriaMetrics(EitherServer, Pages):
+    start_source = staticmethod(victoria_metrics_with)
+
+    def test_a_line_has_the_lookback_of_its_rule(self):
+        """The samples have a gap of two minutes, and the last one is a minute old."""
+        now = int(time.time())
+        self.source.write(*(f'gappy 97 {now - ago}000' for ago in [*range(900, 420, -10), *range(300, 50, -10)]))
+        request("GET", self.source.address, "/internal/force_flush")
+        self.source.wait_series("gappy", 1)
+        vmalert = self.start("gappy", json.dumps({"groups": [{"name": "g", "interval": "1s", "rules": [
+            {"alert": "Gappy", "expr": "gappy > 90"}]}]}))
+        self.addCleanup(vmalert.stop)
+        self.alert("Gappy", vmalert)
+        self.go_to_rule("Gappy", vmalert)
+        self.assertEqual(self.page.evaluate("document.querySelector('svg .series').getAttribute('d').split('M').length"), 2)
+        self.assertEqual(self.periods("firing"), [[1, 1]])
+        self.check_looks("gap")
+
+    def test_the_link_of_a_resolved_alert(self):
+        self.source.write("brief 97")
+        request("GET", self.source.address, "/internal/force_flush")
+        vmalert = self.start("brief", json.dumps({"groups": [{"name": "g", "interval": "1s", "rules": [
+            {"alert": "Brief", "expr": "brief > 90"}]}]}))
+        self.addCleanup(vmalert.stop)
+        alert = self.alert("Brief", vmalert)
+        self.source.write("brief 40")
+        self.go(f"alert?group_id={alert['group_id']}&alert_id={alert['id']}", vmalert)
+        self.page.wait_text("This alert has resolved")
+        self.page.wait("document.querySelector('.graph svg')")
+        self.assertEqual(self.periods("firing"), [[1, 1]])
+        self.check_looks("resolved")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+// Whether rules match any series. If the datasource does not report that, the server is asked for one group at a time.
+import * as api from "./api.js";
+import { hasHappened } from "./parts.js";
+/** @import { Rule } from "./api.js" */
+
+const EVERY_MS = 60000;
+const PAUSE_PER_LOAD = 10; // so an open page keeps the datasource busy for a tenth of the time at most
+
+/** A filter that finds no logs is the normal state of a rule. @param {Rule} r */
+const isInDoubt = (r) => r.health === "ok" && hasHappened(r.lastEvaluation) && ["inactive", "ok"].includes(r.state) &&
+    r.lastSamples === 0 && r.lastSeriesFetched === undefined && r.datasourceType !== "vlogs";
+
+/** @param {Rule} r */
+const keyOf = (r) => `${r.group_id} ${r.id}`;
+
+export class Matches {
+    /** @type {Map<string, string>} */ states = new Map(); // of the rules that have been asked about
+    isLoading = false;
+    dueAt = 0;
+
+    /** The API calls a rule inactive or ok before its first evaluation too. @param {Rule} r */
+    stateOf(r) {
+        if (isInDoubt(r)) {
+            return this.states.get(keyOf(r)) ?? "unknown";
+        }
+        return hasHappened(r.lastEvaluation) || ["firing", "pending", "unhealthy"].includes(r.state) ? r.state : "unevaluated";
+    }
+
+    /** Never fails. @param {Rule[][]} groups @param {() => unknown} onLoaded */
+    async refresh(groups, onLoaded) {
+        if (this.isLoading) {
+            return;
+        }
+        const began = Date.now(), isDue = began >= this.dueAt;
+        const wanted = groups.map((rules) => rules.filter((r) => isInDoubt(r) && r.datasourceType === "prometheus"))
+            .filter((rules) => rules.some((r) => isDue || !this.states.has(keyOf(r))));
+        this.isLoading = true;
+        for (const rules of wanted) {
+            const unmatched = await api.unmatched(rules[0].group_id).catch(() => undefined);
+            rules.forEach((r) => this.states.set(keyOf(r), !unmatched ? "unknown" : unmatched.includes(r.id) ? "nomatch" : r.state));
+        }
+        this.isLoading = false;
+        if (isDue) {
+            this.dueAt = Date.now() + Math.max(EVERY_MS, PAUSE_PER_LOAD * (Date.now() - began));
+        }
+        wanted.length > 0 && onLoaded();
+    }
+}

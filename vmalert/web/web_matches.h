@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+// web_matches.h: GET /api/v1/matches, which finds the rules of a group that match no series.
+//
+// A recent VictoriaMetrics reports that with each evaluation. With Prometheus, a misspelt metric
+// looks like a condition that does not hold, so the web UI asks. One query covers the whole group.
+#pragma once
+#include "vmalert/wiring/vmalert.h"
+
+#define WEB_MATCHES_MAX     4 // concurrent requests
+#define WEB_MATCHES_TIMEOUT DUR_SECONDS(13)
+
+void web_matches(struct vmalert *v, struct http_exchange *x);
+void web_matches_stop(struct vmalert *v); // rejects the waiting requests

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vmalert/web/web_periods.h"
+
+// VictoriaMetrics repeats an earlier value at the steps of its -search.latencyOffset. The alerts in
+// memory cover that time.
+#define RECENT DUR_MINUTES(1)
+
+static void add(struct web_periods *p, enum rule_alert_state state, time_ns from, time_ns to)
+{
+    from = MAX(from, p->start);
+    to = MIN(to, p->now);
+    if (from >= to)
+        return;
+    p->changes[state][MIN((from - p->start) / p->step, WEB_PERIOD_CELLS_MAX)]++;
+    p->changes[state][MIN((to - p->start + p->step - 1) / p->step, WEB_PERIOD_CELLS_MAX)]--;
+}
+
+void web_periods_add_alert(struct web_periods *p, const struct alerting_rule *r,
+                           const struct rule_alert *a)
+{
+    if (a->start != TIME_UNSET && (a->state == ALERT_FIRING || a->resolved_at != TIME_UNSET))
+        add(p, ALERT_FIRING, a->start, a->state == ALERT_FIRING ? p->now : a->resolved_at);
+    if (a->active_at == TIME_UNSET)
+        return;
+    // A restored alert may have fired long before `start`, so only `for` is known to be pending.
+    time_ns fired_at = MIN(a->start, add_saturated(a->active_at, r->rule.conf->for_ns));
+    add(p, ALERT_PENDING, a->active_at, a->state == ALERT_PENDING ? p->now : fired_at);
+}
+
+// The window covers a whole step, so that a brief alert is also found in a long range.
+str web_periods_query(const struct web_periods *p, const struct alerting_rule *r,
+                      const struct rule_alert *a, struct arena *mem)
+{
+    struct buf out = {.mem = mem};
+    buf_put(&out, S("count by (alertstate) (count_over_time("));
+    alerting_put_selector(r, a, &out);
+    buf_printf(&out, "[%llds]))",
+               (long long)(MAX(p->step, r->rule.group->interval) / DUR_SECONDS(1)));
+    return buf_str(&out);
+}
+
+void web_periods_add_result(struct web_periods *p, const struct query_result *result)
+{
+    for (size_t i = 0; i < result->count; i++) {
+        const struct series *s = &result->series[i];
+        const struct label *name = label_find(s->labels, s->label_count, S("alertstate"));
+        for (enum rule_alert_state state = ALERT_PENDING; name && state <= ALERT_FIRING; state++) {
+            if (!str_eq(name->value, rule_alert_state_str(state)))
+                continue;
+            for (size_t k = 0; k < s->sample_count; k++) {
+                time_ns at = mul_saturated(s->samples[k].ts_ms, DUR_SECONDS(1) / 1000);
+                if (at <= p->now - RECENT)
+                    add(p, state, sub_saturated(at, p->step), at);
+            }
+        }
+    }
+}
+
+void web_periods_put(const struct web_periods *p, struct json_writer *w)
+{
+    enum rule_alert_state open = ALERT_INACTIVE;
+    int32_t pending = 0, firing = 0;
+    json_member_array(w, "periods");
+    for (int i = 0; i <= WEB_PERIOD_CELLS_MAX; i++) {
+        pending += p->changes[ALERT_PENDING][i];
+        firing += p->changes[ALERT_FIRING][i];
+        enum rule_alert_state state = pending ? ALERT_PENDING : ALERT_INACTIVE;
+        state = firing ? ALERT_FIRING : state;
+        if (state == open)
+            continue;
+        double at = dur_to_seconds(MIN(p->start + i * p->step, p->now));
+        if (open != ALERT_INACTIVE) {
+            json_member_f64(w, "to", at);
+            json_object_end(w);
+        }
+        if (state != ALERT_INACTIVE) {
+            json_object_begin(w);
+            json_member_str(w, "state", rule_alert_state_str(state));
+            json_member_f64(w, "from", at);
+        }
+        open = state;
+    }
+    json_array_end(w);
+}

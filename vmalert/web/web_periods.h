@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+// web_periods.h: when the alerts of a graph were pending or firing; private to vmalert/web.
+//
+// The periods come from the alerts in memory and from the series ALERTS. They are never derived
+// from the plotted values, which show neither what happened between two steps nor before the range.
+#pragma once
+#include "base/text/json/json_writer.h"
+#include "vmalert/web/web_graph.h"
+
+// Cell i lasts from start + i × step for one step. The last cell ends at `now`.
+#define WEB_PERIOD_CELLS_MAX (WEB_GRAPH_STEPS_MAX + 1)
+
+struct web_periods {
+    time_ns start, now;
+    dur_ns step;
+    // By state and cell: how many periods begin there, minus how many have ended just before.
+    int32_t changes[ALERT_FIRING + 1][WEB_PERIOD_CELLS_MAX + 1];
+};
+
+void web_periods_add_alert(struct web_periods *p, const struct alerting_rule *r,
+                           const struct rule_alert *a);
+
+// Returns the range query for ALERTS of the rule, or of one alert unless that is NULL.
+str web_periods_query(const struct web_periods *p, const struct alerting_rule *r,
+                      const struct rule_alert *a, struct arena *mem);
+void web_periods_add_result(struct web_periods *p, const struct query_result *result);
+
+// Writes the member "periods". They do not overlap: a cell with both states counts as firing.
+void web_periods_put(const struct web_periods *p, struct json_writer *w);
