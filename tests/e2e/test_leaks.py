@@ -113,7 +113,7 @@ class HiddenUrls(Case):
             self.world.program("vmalert"), f"-rule={rules}", f"-httpListenAddr={self.address}", *flags], ours=True)
 
     def outputs(self, v):
-        paths = ["/metrics", "/flags", "/api/v1/rules", "/api/v1/notifiers"]
+        paths = ["/metrics", "/flags", "/api/v1/rules", "/api/v1/notifiers?check=true"]
         texts = [request("GET", self.address, path).text for path in paths]
         rule = json.loads(texts[2])["data"]["groups"][0]["rules"][0]
         texts.append(request("GET", self.address, f"/api/v1/rule?group_id={rule['group_id']}&rule_id={rule['id']}").text)

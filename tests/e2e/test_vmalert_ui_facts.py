@@ -8,7 +8,8 @@ import unittest
 import urllib.parse
 
 import browser
-from harness import am_config, request, wait_for
+import mock_http
+from harness import am_config, holds, request, wait_for
 from night import PageTest
 from past_series import HOUR, MINUTE, NOW, PROMETHEUS, prometheus_with, victoria_metrics_with
 
@@ -99,7 +100,7 @@ class EitherServer:
         self.alert("Patient")
         self.go_to_rule("Patient")
         self.assertEqual((self.periods("firing"), self.periods("pending")), ([], [[1, 1]]))
-        self.page.wait_text("Earlier alerts may be missing")
+        self.page.wait_text("Earlier periods may be missing")
 
     def test_earlier_periods_come_from_the_series_alerts(self):
         self.go_to_rule("Past")
@@ -218,6 +219,23 @@ class AgainstPrometheus(EitherServer, Pages):
         self.go("notifiers", vmalert)
         self.page.wait(ticks % 3)
 
+    def test_one_tenant_does_not_hide_the_failure_of_another(self):
+        class Handler(mock_http.Handler):
+            def do_POST(self):
+                self.read_body()
+                self.respond(401 if self.headers["X-Tenant"] == "b" else 200, b"")
+
+        notifier = mock_http.Server(Handler)
+        self.addCleanup(notifier.close)
+        groups = [{"name": name, "interval": "1s", "notifier_headers": ["X-Tenant: " + name],
+                   "rules": [{"alert": "Firing", "expr": "steady > 90"}]} for name in "ab"]
+        vmalert = self.world.vmalert("tenants", json.dumps({"groups": groups}), self.source.address,
+                                     [notifier.url.removeprefix("http://")], flags=["-notifier.restoreAlerts=false"]).start()
+        self.addCleanup(vmalert.stop)
+        self.go("notifiers", vmalert)
+        self.page.wait_text("401")
+        holds("the failure", lambda: '"health":"err"' in vmalert.get("/api/v1/notifiers?check=true").text, 1.5)
+
 
 class AgainstVictoriaMetrics(EitherServer, Pages):
     start_source = staticmethod(victoria_metrics_with)
@@ -247,7 +265,7 @@ class AgainstVictoriaMetrics(EitherServer, Pages):
         self.source.write("brief 40")
         self.go(f"alert?group_id={alert['group_id']}&alert_id={alert['id']}", vmalert)
         self.page.wait_text("This alert has resolved")
-        self.page.wait("document.querySelector('.graph svg')")
+        self.page.wait_text("40", ".legend")
         self.assertEqual(self.periods("firing"), [[1, 1]])
         self.check_looks("resolved")
 

@@ -108,6 +108,7 @@ void notifier_unref(struct notifier *n)
     if (n->contact.check)
         env_http_cancel(n->contact.env, n->contact.check);
     mem_free(n->contact.check_error);
+    mem_free(n->contact.send_error);
     mem_free(n->last_error);
     mem_free(n->shedding.cause);
     arena_done(&n->mem);

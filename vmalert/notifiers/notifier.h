@@ -53,12 +53,17 @@ struct notifier_shedding {
 
 // The latest evidence of whether the notifier accepts alerts (notifier_probe.h).
 struct notifier_contact {
-    mono_ns at;         // when the last request with alerts, or the last check, ended; 0: never
-    mono_ns retried_by; // by then, alerts that have failed are sent again if they still exist
-    bool has_accepted;  // that request or check has succeeded
-    char *check_error;  // heap; NULL unless it was a check, and has failed
-    struct env *env;    // of `check`
+    mono_ns at;        // when the last request with alerts, or the last check, ended; 0: never
+    bool has_accepted; // that request or check has succeeded
+    char *check_error; // heap; NULL unless it was a check, and has failed
+
+    // Unlike last_error, this stays when a request with other notifier_headers succeeds.
+    char *send_error;          // heap, or NULL
+    const void *failed_tenant; // the struct notifier_tenant of send_error; only compared
+    mono_ns retried_by;        // by then, the failed alerts are sent again if they still exist
+
     struct http_call *check; // the running check, or NULL
+    struct env *env;         // of `check`
 };
 
 struct notifier {

@@ -178,8 +178,8 @@ str notifier_health(struct env *env, const struct notifier *n, str *ret_problem)
         return S("discards");
     // A notifier may accept the empty list and still reject alerts. So their error stands for as
     // long as they are being sent again.
-    if (n->last_error && env_mono(env) < c->retried_by)
-        *ret_problem = str_c(n->last_error);
+    if (c->send_error && env_mono(env) < c->retried_by)
+        *ret_problem = str_c(c->send_error);
     else if (is_recent)
         *ret_problem = str_c(c->check_error);
     if (ret_problem->n)

@@ -316,8 +316,11 @@ static void describe(const struct notifier_tenant *tenant, const struct group_co
 void notifier_tenant_note_success(struct notifier_tenant *tenant, const struct group_conf *group)
 {
     defer(buf_done) struct buf name = {0}, since = {0};
-    mem_free(take(&tenant->queue->notifier->last_error));
-    notifier_note_contact(tenant->queue->notifier, env_mono(tenant->queue->all->env), true);
+    struct notifier *n = tenant->queue->notifier;
+    mem_free(take(&n->last_error));
+    notifier_note_contact(n, env_mono(tenant->queue->all->env), true);
+    if (n->contact.failed_tenant == tenant)
+        mem_free(take(&n->contact.send_error));
     if (tenant->health == TENANT_HEALTHY)
         return;
     tenant->health = TENANT_HEALTHY;
@@ -339,6 +342,9 @@ void notifier_tenant_note_failure(struct notifier_tenant *tenant, const struct g
     mem_free(n->last_error);
     n->last_error = mem_dup(err_str(err));
     notifier_note_contact(n, env_mono(env), false);
+    mem_free(n->contact.send_error);
+    n->contact.send_error = mem_dup(err_str(err));
+    n->contact.failed_tenant = tenant;
     n->contact.retried_by =
         MAX(n->contact.retried_by, add_saturated(env_mono(env), mul_saturated(group->interval, 2)));
     if (is_first)

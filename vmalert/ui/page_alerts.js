@@ -135,7 +135,7 @@ export class AlertPage {
             this.graph = new GraphPanel({ group_id: rule.group_id, alert_id: this.id },
                 this.graph?.range ?? (alert ? rangeFor(Date.now() - Date.parse(alert.activeAt)) : "24h"));
         }
-        this.graph?.refresh();
+        this.graph?.refresh(alert?.state ?? "inactive");
     }
 
     view() {

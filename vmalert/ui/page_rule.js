@@ -59,7 +59,7 @@ export class RulePage {
                 : new GraphPanel({ group_id: r.group_id, rule_id: r.id }, this.graph?.range ?? "1h") });
             this.findings.load(r);
         }
-        this.graph?.refresh();
+        this.graph?.refresh(r.state);
         this.matches.refresh([[r]], redraw);
     }
 
