@@ -12,15 +12,17 @@ const char *cluster_absence_advice(enum cluster_absence cause)
 {
     switch (cause) {
     case ABSENT_BY_ADDRESS:
-        return "This peer runs, but does not respond at the address that it announces. Set its "
+        return "It runs, but does not respond at the address that it announces. Set its "
                "--cluster.advertise-address to one that the others can reach by TCP and UDP.";
     case ABSENT_BY_NAME:
-        return "This peer has the same name as another, and cannot join. Give each its own "
+        return "It has the same name as another, and cannot join. Give each its own "
                "--cluster.peer-name, or remove that flag.";
+    case ABSENT_LEFT:
+        return "It was shut down.";
     case ABSENT_UNREACHABLE:
         break;
     }
-    return "This peer cannot be reached.";
+    return "It cannot be reached.";
 }
 
 static struct mistake *find(struct cluster *c, struct addr addr)
