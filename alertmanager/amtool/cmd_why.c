@@ -77,7 +77,7 @@ static void put_answer(struct buf *text, const struct output *o, const json *ans
     buf_put_c(text, '\n');
 }
 
-// Prints the worst answer as a headline, and then all of them.
+// Prints the worst alert's first answer as a headline, and then all of them.
 static void put_answers(struct buf *out, struct output o, const json *why)
 {
     defer(buf_done) struct buf headline = {0}, text = {0};

@@ -47,14 +47,17 @@ static bool explain_suppression(const struct facts *f, struct alert_answer *answ
         else
             buf_printf(&text, "Silenced by %.*s: %.*s", STR(s->created_by), STR(s->comment));
     }
-    if (answer->until == OVERLAY_SILENCE_NO_END)
-        answer->until = 0;
     answer->inhibitor = f->status.inhibited_by;
+    answer->is_muted = muting_is_on(route, f->am->env, f->now);
+    if (answer->is_muted)
+        answer->until = MAX(answer->until, f->now);
+    if (answer->until == OVERLAY_SILENCE_NO_END || answer->inhibitor)
+        answer->until = 0;
     if (answer->inhibitor) {
         buf_put(&text, text.n ? S("; inhibited by ") : S("Inhibited by "));
         buf_put_labels(&text, answer->inhibitor->labels);
     }
-    if (muting_is_on(route, f->am->env, f->now)) {
+    if (answer->is_muted) {
         str name = muting_intervals(route, f->am->env, f->now, f->mem).items[0];
         buf_printf(&text, "%s %s %.*s", text.n ? "; muted" : "Muted",
                    muting_is_inactive(route, f->am->env, f->now) ? "outside" : "during", STR(name));

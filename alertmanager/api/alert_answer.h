@@ -24,8 +24,11 @@ struct alert_answer {
     const char *predicate; // completes a sentence whose subject is the receiver
     str detail, silence_id;
     const struct alert *inhibitor;
-    time_ns since, until; // of the state; 0: unknown
-    time_ns notified_at;  // the latest notification that had the alert; 0: none is known
+    bool is_muted; // a time interval of the route is among what suppresses the alert
+    // Of the state; 0: unknown. For ANSWER_SUPPRESSED, `until` ignores the time intervals: it is
+    // the end of the last silence, or the present if there is only a time interval.
+    time_ns since, until;
+    time_ns notified_at; // the latest notification that had the alert; 0: none is known
 };
 
 struct alert_answers {

@@ -10,6 +10,9 @@
 
 #define WHY_ALERTS_MAX 20 // in a response
 #define WHY_CALLS_MAX  16 // at once
+// The end of a route's muting is sought for so long, and across so many changes of its intervals.
+#define MUTING_SOUGHT_MAX  DUR_HOURS(35 * 24)
+#define MUTING_CHANGES_MAX 100
 
 struct why_call { // in the request's arena
     struct web_request *r;
@@ -22,6 +25,8 @@ struct why_call { // in the request's arena
     struct json_writer w;
     struct arena scratch;
     size_t total;
+    size_t alike_count; // the alerts whose first answer reads like that of the worst alert
+    uint64_t alike_hash;
     struct ranked_alert {
         struct alert *alert; // a reference, or NULL
         unsigned rank;
@@ -44,10 +49,40 @@ static void call_done(void *owner)
 
 // ---- ranking -----------------------------------------------------------------------------------
 
-// Within a state, it is worse if the alert has never arrived.
+// Orders the alerts by their first answers. Within a state, it is worse if the alert has never
+// arrived.
 static unsigned rank_of(const struct alert_answer *answer)
 {
     return 2 * answer->state + (answer->notified_at != 0);
+}
+
+// Orders the answers of one alert. Unless a notification is failing or owed, they begin with who
+// was notified. In a rotation, the people who are off duty come after the person on duty.
+static unsigned place_in_alert(const struct alert_answer *answer)
+{
+    static const unsigned PLACES[] = {
+        [ANSWER_FAILING] = 0,   [ANSWER_WAITING] = 1,    [ANSWER_SENT] = 2,
+        [ANSWER_SCHEDULED] = 3, [ANSWER_SUPPRESSED] = 4, [ANSWER_UNNEEDED] = 6};
+    return 2 * (PLACES[answer->state] + answer->is_muted) + (answer->notified_at != 0);
+}
+
+// Answers with equal hashes read the same, to the minute.
+static uint64_t hash_of(const struct alert_answer *a)
+{
+    const uint64_t parts[] = {xxh64(a->route->id),
+                              xxh64(str_c(a->predicate)),
+                              xxh64(a->detail),
+                              xxh64(a->silence_id),
+                              (uint64_t)(a->since / DUR_MINUTES(1)),
+                              (uint64_t)(a->until / DUR_MINUTES(1)),
+                              (uint64_t)(a->notified_at / DUR_MINUTES(1))};
+    return xxh64(str_from(parts, sizeof(parts)));
+}
+
+static bool serves_alike(const struct route *a, const struct route *b)
+{
+    return a->receiver == b->receiver &&
+           route_is_escalation_or_fallback(a) == route_is_escalation_or_fallback(b);
 }
 
 // Returns whether the route is muted while another one serves its receiver, as a night route is by
@@ -58,15 +93,13 @@ static bool has_unmuted_same_key_route(const struct route *route, const struct r
     bool is_muted = muting_is_on(route, env, env_now(env));
     for (size_t i = 0; is_muted && i < all->count; i++) {
         const struct route *other = all->items[i];
-        if (other->receiver == route->receiver &&
-            route_is_escalation_or_fallback(other) == route_is_escalation_or_fallback(route) &&
-            !muting_is_on(other, env, env_now(env)))
+        if (serves_alike(route, other) && !muting_is_on(other, env, env_now(env)))
             return true;
     }
     return false;
 }
 
-// Returns the alert's answers, the worst first. They are valid until the next call.
+// Returns the alert's answers in their order. They are valid until the next call.
 static struct alert_answers answers_of(struct why_call *c, const struct alert *a)
 {
     struct am *am = c->r->am;
@@ -86,9 +119,9 @@ static struct alert_answers answers_of(struct why_call *c, const struct alert *a
             !has_unmuted_same_key_route(route, &routes, am->env))
             alert_answers_add(&all, am, a, route, &c->failures, &c->scratch);
     }
-    for (unsigned rank = 0; sorted.count < all.count; rank++) {
+    for (unsigned place = 0; sorted.count < all.count; place++) {
         for (size_t i = 0; i < all.count; i++) {
-            if (rank_of(&all.items[i]) == rank)
+            if (place_in_alert(&all.items[i]) == place)
                 vec_push_in(&sorted, &c->scratch, all.items[i]);
         }
     }
@@ -110,10 +143,55 @@ static void rank_alert(void *owner, struct alert *a, UNUSED time_ns now)
         c->worst[i] = c->worst[i - 1];
     c->worst[i] = added;
     c->total++;
+    if (i == 0) {
+        c->alike_hash = hash_of(&answers.items[0]);
+        c->alike_count = 0;
+    }
+    c->alike_count += hash_of(&answers.items[0]) == c->alike_hash;
     alert_unref(take(&c->worst[WHY_ALERTS_MAX].alert));
 }
 
 // ---- the response ------------------------------------------------------------------------------
+
+// Returns the first time from `t` on at which the route is not muted, or TIME_MAX if none is found.
+static time_ns find_unmuted(const struct route *r, struct env *env, time_ns t)
+{
+    if (t > TIME_MAX - 2 * MUTING_SOUGHT_MAX) // the search would overflow
+        return t;
+    time_ns latest = t + MUTING_SOUGHT_MAX;
+    for (size_t n = 0; n < MUTING_CHANGES_MAX && t < latest; n++) {
+        if (!muting_is_on(r, env, t))
+            return t;
+        time_ns next = latest;
+        for (size_t i = 0; i < r->mute_names.count; i++)
+            next = named_interval_next_change(r->mute_intervals[i], env, t, next);
+        for (size_t i = 0; i < r->active_names.count; i++)
+            next = named_interval_next_change(r->active_intervals[i], env, t, next);
+        t = next;
+    }
+    return TIME_MAX;
+}
+
+// Extends each suppression to the end of the time intervals. If a silence ends at 02:00, and all
+// routes to the receiver are muted from 22:00 to 08:00, the receiver is not notified until 08:00.
+static void extend_suppressions(struct am *am, const struct alert *a, struct alert_answers answers)
+{
+    defer(route_list_done) struct route_list routes = {0};
+    route_match_with_fallbacks(am->runtime->config->route, a->labels, &routes);
+    for (size_t i = 0; i < answers.count; i++) {
+        struct alert_answer *answer = &answers.items[i];
+        if (answer->state != ANSWER_SUPPRESSED || !answer->until)
+            continue;
+        time_ns end = TIME_MAX;
+        for (size_t k = 0; k < routes.count && end > answer->until; k++) {
+            if (!serves_alike(answer->route, routes.items[k]))
+                continue;
+            time_ns unmuted_at = find_unmuted(routes.items[k], am->env, answer->until);
+            end = MIN(end, unmuted_at);
+        }
+        answer->until = end == TIME_MAX ? 0 : end;
+    }
+}
 
 static void put_answer(struct json_writer *w, const struct alert_answer *a, struct arena *mem)
 {
@@ -163,11 +241,13 @@ static void respond(void *owner)
     struct json_writer *w = &c->w;
     const struct place *places = find_places(c);
     json_member_u64(w, "total", c->total);
+    json_member_u64(w, "alike", c->alike_count);
     json_member_array(w, "alerts");
     for (const struct ranked_alert *item = c->worst; item->alert; item++) {
         struct alert_answers answers = answers_of(c, item->alert);
         if (answers.count == 0) // a reload has changed its routes
             continue;
+        extend_suppressions(c->r->am, item->alert, answers);
         json_object_begin(w);
         pages_put_hash(w, "fingerprint", item->alert->labels->fingerprint);
         json_put_key(w, S("labels"));

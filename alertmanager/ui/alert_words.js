@@ -74,7 +74,12 @@ export function suppressionText(suppression) {
     }
 }
 
-/** The same with a link to its cause. @param {Suppression} suppression */
+/** What suppresses a card's alerts: the first cause of each kind, or counts if the alerts differ. @param {Card} card */
+export const suppressionSummary = ({ mixedSuppressions, lead }) => (mixedSuppressions
+    ? Object.entries(mixedSuppressions).filter(([, count]) => count).map(([kind, count]) => `${figure(count)} ${kind}`).join(", ")
+    : lead.suppressions.filter((s, i, all) => s.kind !== all[i - 1]?.kind).map(suppressionText).join(" · "));
+
+/** A suppression with a link to its cause. @param {Suppression} suppression */
 export function suppressionLine(suppression) {
     if (suppression.kind === "silence") {
         return joined([h("a", { href: silenceLink(suppression.id) }, suppressionText(suppression)), suppression.comment], ": ");

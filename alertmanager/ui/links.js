@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The fragment of the UI's URLs: #/alerts?silenced=false&filter=…
 // People and notification templates keep these links, so they are read leniently.
-import { matchersOfLabels, parseMatchers, printMatchers, quoteRegex } from "./matchers.js";
+import { fromApi, matchersOfLabels, parseMatchers, printMatchers, quoteRegex, withMatchers } from "./matchers.js";
 import { printWords, understand } from "./understand.js";
 
-/** @import { Matcher } from "./matchers.js" */
+/** @import { ApiMatcher, Matcher } from "./matchers.js" */
 /** @import { Labels } from "./pieces.js" */
 
 /** @typedef {{ matchers: Matcher[], words: string[] }} Filter */
@@ -111,8 +111,14 @@ export const alertsLink = (q) => link("alerts", {
 }) + (q.group ? `&group=${encodeURIComponent(q.group.join())}&customGrouping=true` : "");
 
 /** To the alerts with these labels, whatever becomes of them. @param {Labels} labels */
-export const labelsLink = (labels, receiver = "") =>
-    alertsLink({ ...ANY_STATE, matchers: matchersOfLabels(labels), receiver: quoteRegex(receiver), expand: "all" });
+export const labelsLink = (labels) => alertsLink({ ...ANY_STATE, matchers: matchersOfLabels(labels), expand: "all" });
+
+/** To the alerts of a group, whatever becomes of them.
+ * @param {{ groupLabels: Labels, absentLabels: Labels, routeMatchers: ApiMatcher[] }} group */
+export const groupLink = ({ groupLabels, absentLabels, routeMatchers }, receiver = "") => alertsLink({
+    ...ANY_STATE, receiver: quoteRegex(receiver), expand: "all",
+    matchers: withMatchers(matchersOfLabels({ ...groupLabels, ...absentLabels }), routeMatchers.map(fromApi)),
+});
 
 /** @param {Filter} f @param {string} state */
 export const silencesLink = (f, state) => link("silences", { filter: filterText(f.matchers), search: printWords(f.words), state });

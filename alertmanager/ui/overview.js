@@ -2,7 +2,7 @@
 // Above a long list of alerts: how far the outage has spread, who is not being notified, and who is working on it.
 import { author } from "./alert_words.js";
 import { PLACES } from "./breakdown.js";
-import { failingReceivers, isFailing } from "./delivery.js";
+import { failingReceivers, isFailing, unresponsivePeers } from "./delivery.js";
 import { h } from "./dom.js";
 import { shape } from "./pieces.js";
 import { counted, figure } from "./words.js";
@@ -42,6 +42,9 @@ function viewFailures(s) {
     const failing = [...new Set([...s.items.flatMap((card) => card.routes).filter(isFailing).map((route) => route.receiver),
         ...all.filter((name) => countOf(name) || facet.kinds > facet.values.length)])];
     const count = failing.length === 1 && countOf(failing[0]);
+    if (failing.length === 0 && unresponsivePeers.length > 0) {
+        return h("p.soft", null, `No response from ${few(unresponsivePeers)}, so it is not known whether a receiver is failing there.`);
+    }
     return failing.length === 0 ? h("p.soft", null, "No receiver of these alerts is failing.")
         : h("p.marked.error", null, shape("critical"), h("span", null,
             h("b", null, few(failing), failing.length > 1 ? " are failing" : " is failing"),
@@ -52,9 +55,9 @@ function viewFailures(s) {
 const acknowledgedNames = ({ breakdown, labels }) =>
     breakdown?.parts.filter((p) => p.acknowledged > 0).map((p) => p.labels.alertname ?? labels.alertname) ?? [];
 
-/** Names are given only if the loaded cards have all acknowledged alerts. @param {Survey} s */
+/** Names are given only if the loaded cards list all acknowledgements. @param {Survey} s */
 function viewAcks(s) {
-    const isWhole = s.items.reduce((sum, card) => sum + card.acknowledged, 0) === s.acknowledged;
+    const isWhole = s.items.flatMap((card) => card.acks).reduce((sum, ack) => sum + ack.count, 0) === s.acknowledged;
     const people = isWhole && few(s.items.flatMap((card) => card.acks).map(author));
     const names = isWhole && few(s.items.flatMap(acknowledgedNames));
     return s.acknowledged === 0 ? h("p.soft", null, "Nobody has acknowledged.") : h("p.marked", null, shape("acknowledged"),

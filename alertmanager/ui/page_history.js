@@ -118,6 +118,7 @@ export class HistoryPage {
     view() {
         const { receiver, view } = this.query, isNoisiest = view === "noisiest";
         const summary = this.summary.problem ? undefined : this.summary.value;
+        const status = summary?.status ?? this.events.value?.status;
         const problem = (!isNoisiest && this.events.problem) || this.summary.problem;
         if (server.pulse && !server.pulse.hasHistory) {
             return [h("h1.spoken", null, "History"),
@@ -133,7 +134,7 @@ export class HistoryPage {
             this.picker.view(),
             summary && this.histogram.view(summary),
             h("div.lines", { role: "status" }, problem && h("p.soft", null, "The history cannot be read: " + problem),
-                summary && historyCaveats(summary.status, Date.parse(summary.from), summary.gaps)),
+                status && historyCaveats(status, summary ? Date.parse(summary.from) : 0, summary?.gaps)),
             isNoisiest ? summary && this.viewNoisiest(summary) : this.viewTimeline());
     }
 }

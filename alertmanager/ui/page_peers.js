@@ -8,7 +8,7 @@ import { error, facts, panel, shape, verdict } from "./pieces.js";
 import * as time from "./time.js";
 import { counted, figure, span } from "./words.js";
 
-/** @import { Lag, Peer, Sight, Tally } from "./api.js" */
+/** @import { Cluster, Lag, Peer, Sight, Tally } from "./api.js" */
 /** @import { Child } from "./dom.js" */
 
 /** One thing that peers should agree on; undefined where one does not know.
@@ -21,7 +21,11 @@ const LAG_SHOWN_MS = 1000; // younger updates are simply on their way
 const CHANNELS = { sil: "silences", nfl: "notification log", alr: "alerts", ack: "acknowledgements", his: "history",
     wts: "waits of escalations", dbt: "owed pages", rts: "route checksum" };
 
-/** @type {(Aspect & { title: string, advice: string })[]} */
+/** @type {Aspect & { title: string, advice: string }} */
+const CONFIGURATION = { title: "Configuration", of: (s) => s.configuration.slice(-8),
+    advice: "They have loaded different files, and may notify different people." };
+
+/** @type {(typeof CONFIGURATION)[]} */
 const ASPECTS = [
     { title: "Alerts", of: (s) => s.alerts,
         advice: "Peers replicate alerts only if they have the same routes and replication is on. Otherwise senders must post to each." },
@@ -32,8 +36,7 @@ const ASPECTS = [
     { title: "Acknowledgements", of: (s) => s.acknowledgements,
         advice: "A peer that lacks an acknowledgement still sends repeats and escalations." },
     { title: "Peers", of: (s) => s.members, advice: "Peers that do not see each other may send duplicate notifications." },
-    { title: "Configuration", of: (s) => s.configuration.slice(-8),
-        advice: "They have loaded different files, and may notify different people." },
+    CONFIGURATION,
     { title: "Version", of: (s) => s.version, advice: "That is usual during an upgrade." },
 ];
 
@@ -65,26 +68,48 @@ function viewAspect(aspect, peers, isPart = false) {
         ? h("b.line.warning", null, texts[i], texts[i] === texts[usual] && ", but others", shape("warning", "differs")) : texts[i])));
 }
 
-/** @param {Peer<Sight>[]} peers @param {string[]} absent */
-function viewVerdict(peers, absent) {
-    const differing = ASPECTS.filter((aspect) => compare(aspect, peers).odd.length);
-    const unresponsive = peers.filter((m) => !m.says).map((m) => m.name), list = new Intl.ListFormat("en");
-    const lines = [
-        unresponsive.length > 0 && `No response from ${list.format(unresponsive)}: unreachable, upstream, or an older version.`,
-        absent.length > 0 && `Unreachable: ${list.format(absent)}.`];
-    if (differing.length) {
-        const odd = new Set(differing.flatMap((aspect) => compare(aspect, peers).odd.map((m) => m.name)));
-        const what = list.format(differing.map((aspect) => aspect.title.toLowerCase()));
-        return verdict("warning", `${list.format(odd)} ${odd.size > 1 ? "differ" : "differs"} in ${what}`,
-            ...differing.map((aspect) => aspect.advice), ...lines);
+/** "am-3 is missing" @param {string[]} names @param {string} ofOne @param {string} ofSeveral */
+const claim = (names, ofOne, ofSeveral) =>
+    names.length > 0 && `${new Intl.ListFormat("en").format(names)} ${names.length > 1 ? ofSeveral : ofOne}`;
+
+/** Why the peers cannot be said to agree, the most important reason first. Each finding is a title and its explanations.
+ * @param {Cluster} cluster @param {typeof ASPECTS} aspects to compare */
+function findings({ members, absent }, aspects) {
+    const differing = aspects.filter((aspect) => compare(aspect, members).odd.length);
+    const odd = new Set(differing.flatMap((aspect) => compare(aspect, members).odd.map((m) => m.name)));
+    const what = new Intl.ListFormat("en").format(differing.map((aspect) => aspect.title.toLowerCase()));
+    return [
+        ...absent.map(({ name, cause }) => [`${name} is missing`, cause]),
+        [claim([...odd], "differs in " + what, "differ in " + what), ...differing.map((aspect) => aspect.advice)],
+        [claim(members.filter((m) => !m.says).map((m) => m.name), "does not respond", "do not respond"),
+            "Such a peer is unreachable, upstream, or an older version. Its state is not known."],
+    ].filter(([title]) => title);
+}
+
+/** @param {Peer<Sight>[]} peers */
+const troubleClaim = (peers) => claim(peers.map((m) => m.name), "reports a health problem", "report health problems");
+
+/** @param {Child[][]} found @param {Child[]} more */
+const viewFindings = ([first, ...others], ...more) => first && verdict("warning", first[0], ...first.slice(1),
+    ...others.map(([title, ...lines]) => [h("b", null, title, ". "), lines.join(" ")]), ...more);
+
+/** For the Status page: what only the other peers can tell. @param {Cluster} cluster @param {string[]} shown health problems */
+export function viewOtherPeers(cluster, shown) {
+    const absent = cluster.absent.filter(({ name }) => !shown.some((text) => text.includes(name)));
+    const unshown = (/** @type {Peer<Sight>} */ m) => m.says?.troubles.filter((text) => !shown.includes(text)) ?? [];
+    const troubled = cluster.members.filter((m) => !m.isSelf && unshown(m).length);
+    return viewFindings([...findings({ ...cluster, absent }, [CONFIGURATION]),
+        ...troubled.map((m) => [troubleClaim([m]), ...unshown(m)])], h("a", { href: "#/peers" }, "See Peers"));
+}
+
+/** @param {Cluster} cluster */
+function viewVerdict(cluster) {
+    const { members, absent } = cluster, troubles = troubleClaim(members.filter((m) => m.says?.troubles.length));
+    if (members.length + absent.length === 1) {
+        return verdict("other", "This Alertmanager has no peers", "While it is down, it sends no notifications.");
     }
-    if (lines.some(Boolean)) {
-        return verdict("warning", `${peers.length - unresponsive.length} of ${counted(peers.length + absent.length, "peer")} responded`,
-            ...lines);
-    }
-    return peers.length > 1 ? verdict("good", `All ${peers.length} peers agree`,
-        "They have the same alerts, silences, acknowledgements and configuration.")
-        : verdict("other", "This Alertmanager has no peers", "While it is down, it sends no notifications.");
+    return viewFindings(findings(cluster, ASPECTS)) || verdict(troubles ? "warning" : "good", `All ${members.length} peers agree`,
+        "They have the same alerts, silences, acknowledgements and configuration.", troubles && h("b", null, troubles, "."));
 }
 
 /** @param {Peer<Sight>[]} peers */
@@ -128,7 +153,7 @@ function viewReplication(lags, members) {
 /** @param {Peer<Sight>[]} peers */
 function viewProblems(peers) {
     const troubled = peers.filter((m) => m.says?.troubles.length);
-    return troubled.length > 0 && panel("Health problems",
+    return troubled.length > 0 && panel("Health problems that each peer reports",
         facts(troubled.map((m) => [m.name, m.says?.troubles.map((text) => h("p", null, text))])));
 }
 
@@ -144,8 +169,8 @@ export class PeersPage {
     view() {
         const { value, problem } = this.cluster;
         return h("div.stack", null, h("h1", null, "Peers"), error(problem),
-            value ? [viewVerdict(value.members, value.absent), viewTable(value.members), viewReplication(value.lags, value.members),
+            value ? [viewVerdict(value), viewTable(value.members), viewReplication(value.lags, value.members),
                 viewProblems(value.members)]
-                : h("p.soft", null, "Querying the peers…"));
+                : !problem && h("p.soft", null, "Querying the peers…"));
     }
 }

@@ -48,7 +48,8 @@ const viewRoute = (route, warnings) => h("li", { key: route.id, "data-verdict": 
             route.matchers.length ? route.matchers.map((m) =>
                 h(route.verdict === "refuses" && !m.fits ? "s.chip" : "span.chip", null, m.text)) : "everything",
             h("b", null, "→ " + route.receiver)),
-        h("span.soft", null, joined([VERDICTS[route.verdict], route.continues && "continue", route.isEscalation && "escalation"]))),
+        h("span.soft", null, joined([VERDICTS[route.verdict], route.continues && "continue", route.isEscalation && "escalation",
+            route.fallbacks && "falls back to " + route.fallbacks.map((f) => f.receiver).join(", then to ")]))),
     warnings.filter((w) => w.route === route.id).map(viewWarning),
     route.routes.length + route.leftOut > 0 && h("ul", null, route.routes.map((child) => viewRoute(child, warnings)),
         route.leftOut > 0 && h("li", null, h("div.route.soft", null, `and ${counted(route.leftOut, "other route")}`))));
@@ -82,16 +83,19 @@ export class RoutesPage {
                 ["Integrations", matched.integrations.join(", ") || "none: nobody is notified"],
                 ["Group", chips(matched.labels) || "all of the route's alerts"],
                 [matched.isEscalation ? "Escalation" : "First notification",
-                    "after " + span(matched.groupWait) + (matched.isEscalation ? ", unless acknowledged" : "")],
+                    ["after " + span(matched.groupWait), matched.isEscalation ? ", unless acknowledged"
+                        : matched.groupWait > 1000 && h("p.soft", null, "It may be sooner if the alert has already been firing that long.")]],
+                ["Fallback", matched.fallbacks?.map((f) =>
+                    h("p", null, `${f.receiver}, if ${f.of} has not accepted the alert within ${span(f.wait)}`))],
                 ["Changes", "every " + span(matched.groupInterval)],
                 ["Repeats", `every ${span(matched.repeatInterval)}, unless acknowledged`]]),
             h("p.buttons", null, h("a.button", { href: whyLink({ route: matched.id, labels: matched.labels }) }, "Latest notifications"),
-                this.tree.value?.mayTest && matched.integrations.length > 0 &&
-                    testButton(matched.receiver, { labels: labelsOfMatchers(this.box.allMatchers) })));
+                matched.integrations.length > 0 &&
+                    testButton(this.tree.value?.mayTest, matched.receiver, { labels: labelsOfMatchers(this.box.allMatchers) })));
     }
 
     view() {
-        const root = this.tree.value?.root, matches = root ? matchedRoutes(root) : [];
+        const root = this.tree.problem ? undefined : this.tree.value?.root, matches = root ? matchedRoutes(root) : [];
         const warnings = this.tree.value?.warnings ?? [];
         const unfit = this.box.allMatchers.filter((m) => m.op !== "=");
         return h("div.stack", null,

@@ -3,6 +3,7 @@
 import * as api from "./api.js";
 import { h } from "./dom.js";
 import { Remote, server } from "./live.js";
+import { viewOtherPeers } from "./page_peers.js";
 import { error, facts, panel, verdict } from "./pieces.js";
 import * as settings from "./settings.js";
 import * as time from "./time.js";
@@ -17,7 +18,7 @@ const PROBLEMS = {
     state: { title: (name) => `Cannot write ${name} to disk`, summary: () => "Disk writes failing" },
     loss: { title: (name) => `Stored data was lost: ${name}`, summary: () => "Stored data lost" },
     peer: { title: (name) => `Peer ${name} is unreachable`, summary: (n) => counted(n, "peer") + " unreachable" },
-    configuration: { title: (name) => `Reloading ${name} failed`, summary: () => "Reload failed" },
+    configuration: { title: (name) => `Cannot apply ${name}`, summary: () => "Configuration not applied" },
     file: { title: (name) => `Cannot use ${name}`, summary: (n) => counted(n, "file") + " unusable" },
     memory: { title: (name) => `Too many alerts named ${name}`, summary: () => "Rejecting alerts" },
     internal: { title: (name) => `Internal error at ${name}`, summary: (n) => counted(n, "internal error") },
@@ -71,10 +72,16 @@ export class StatusPage {
         return this.state.load();
     }
 
+    /** The server does not announce what changes on another peer. */
+    poll() {
+        this.peers.isLoading || this.peers.load();
+    }
+
     view() {
         const { value, problem } = this.state;
         return h("div.stack", null, h("h1", null, "Status"), error(problem), value && [
             value.troubles.length ? value.troubles.map(viewProblem) : verdict("good", "This peer reports no health problems"),
+            this.peers.value && viewOtherPeers(this.peers.value, value.troubles.map((t) => t.meaning)),
             viewStatus(value.status, value.sandbox, this.peers.value?.members ?? [])]);
     }
 }

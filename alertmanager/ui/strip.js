@@ -77,7 +77,7 @@ export function strip(card) {
     if (!server.pulse?.hasHistory) {
         return null;
     }
-    const matchers = matchersOfLabels(card.labels), filter = printMatchers(matchers);
+    const matchers = matchersOfLabels({ ...card.labels, ...card.absentLabels }), filter = printMatchers(matchers);
     const summary = cache.get(filter)?.summary, from = firstHour();
     const episodes = summary?.buckets.reduce((sum, bucket) => sum + bucket.episodes, 0) ?? 0;
     const title = !summary ? "History" + (isBackingOff() ? " (unavailable)" : "")

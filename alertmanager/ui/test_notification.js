@@ -35,5 +35,11 @@ function offerTest(receiver, alert) {
             { class: "primary" }))]);
 }
 
-/** @param {Parameters<typeof offerTest>} what */
-export const testButton = (...what) => hasRole("admin") && button("Send a test notification", () => offerTest(...what));
+/** The button, or why there is none. @param {boolean | undefined} mayTest @param {Parameters<typeof offerTest>} what */
+export function testButton(mayTest, ...what) {
+    if (!mayTest) {
+        return h("span.soft", null, "To send a test notification, start Alertmanager with ", h("code", null, "--web.enable-receiver-tests"), ".");
+    }
+    return hasRole("admin") ? button("Send a test notification", () => offerTest(...what))
+        : h("span.soft", null, "Sending a test notification needs the role admin.");
+}

@@ -245,11 +245,12 @@ static void add_peers(const struct am *am, struct arena *mem, struct health_prob
             continue;
         t->name = absent[i].peer;
         t->since = env_now(am->env) - (env_mono(am->env) - absent[i].since);
-        t->meaning = arena_printf(mem,
-                                  "%s If it is running, it may send the same "
-                                  "notifications as this one, and does not receive new silences or "
-                                  "acknowledgements.",
-                                  cluster_absence_advice(absent[i].cause));
+        t->meaning =
+            arena_printf(mem,
+                         "The peer %.*s is missing. %s If it is running, it may send duplicate "
+                         "notifications, and does not receive new silences or "
+                         "acknowledgements.",
+                         STR(absent[i].title), cluster_absence_advice(absent[i].cause));
     }
 }
 
@@ -262,8 +263,7 @@ static void add_configuration(const struct am *am, struct health_problems *ret)
     t->name = am->opt.config_file;
     t->since = am->reload.failed_since;
     t->error = err_str(&am->reload.error);
-    t->meaning = S("The configuration file could not be loaded. Notifications go by the one before "
-                   "it.");
+    t->meaning = S("The last reload failed, so the previous configuration is still active.");
 }
 
 static void add_ignored_document(const struct am *am, struct arena *mem,

@@ -43,6 +43,7 @@ set_tests_properties(e2e_ui_walks e2e_ui_on_call e2e_ui_ack_link e2e_vmalert_ui 
   RESOURCE_LOCK second_browser COST 200)
 set_tests_properties(e2e_vmalert_ui_facts PROPERTIES RESOURCE_LOCK second_browser)
 set_tests_properties(e2e_overlay_silence_tools e2e_example_site e2e_roles_guide PROPERTIES RESOURCE_LOCK second_browser)
+set_tests_properties(e2e_ui_statements PROPERTIES RESOURCE_LOCK first_browser)
 set_tests_properties(e2e_alerts_kept e2e_partitions e2e_replication e2e_shards PROPERTIES COST 100)
 
 # Preloaded into programs: no sanitizer, theirs has to come first otherwise.

@@ -127,7 +127,7 @@ class UiOnCall(OnCall):
             page.wait_text(text, ".details")
         page.wait_text("chat, 2 of 3 alerts", ".body")
         page.click("boss", ".body")
-        page.wait_text("boss (escalation) is waiting until", ".verdict")
+        page.wait_text("boss (escalation) is waiting until", ".answers")
         page.click("Alerts", "nav")
         page.click("Why")  # of the group at team, which was notified
         page.wait_text("chat has been failing since", ".verdict")

@@ -139,8 +139,8 @@ class Answers(OnCall):
     def test_an_escalation_waits_until_it_is_acknowledged(self):
         am = self.single(self.slow())
         self.fire(am, "h1")
-        self.headline(am, "boss (escalation) is waiting until 2", "Down")
-        self.headline(am, "team was notified", "Down", "-r", "team")
+        self.headline(am, "boss (escalation) is waiting until 2", "Down", "-r", "boss")
+        self.assertIn("boss (escalation) is waiting until 2", self.headline(am, "team was notified", "Down"))
         self.acknowledge(am, "h1")
         self.assertRegex(self.headline(am, "team was notified", "Down"), r"is not needed until .* Acknowledged by on-call")
 

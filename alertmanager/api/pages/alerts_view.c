@@ -184,8 +184,11 @@ static void choose_route(const struct alerts_view *s, struct card_row *row)
             continue;
         best = rank;
         row->route = route;
-        row->is_suppressed = row->is_always_suppressed || is_muted;
+        row->is_muted = is_muted;
     }
+    row->is_suppressed = row->is_silenced || row->is_inhibited || row->is_muted;
+    if (row->is_muted)
+        row->suppressions += xxh64(row->route->id);
 }
 
 static void show(struct alerts_view *s, struct card_row row)
@@ -364,6 +367,15 @@ static bool read_linked(struct alerts_view *s, struct alert *a)
     return false;
 }
 
+static uint64_t hash_suppressions(const struct api_alert_status *status)
+{
+    const struct alert *source = status->inhibited_by;
+    uint64_t hash = source ? xxh64(labels_value(source->labels, S("alertname"), NULL)) : 0;
+    for (size_t i = 0; i < status->silenced_by.count; i++)
+        hash += xxh64(status->silenced_by.items[i]);
+    return hash;
+}
+
 static void read_alert(struct alerts_view *s, struct alert *a)
 {
     if (s->has_link && !read_linked(s, a))
@@ -386,7 +398,9 @@ static void read_alert(struct alerts_view *s, struct alert *a)
     struct card_row row = {.alert = a,
                            .severity = severity_of(labels_value(a->labels, S("severity"), NULL),
                                                    labels_value(a->labels, S("priority"), NULL)),
-                           .is_always_suppressed = status.silenced_by.count || status.inhibited_by,
+                           .is_silenced = status.silenced_by.count > 0,
+                           .is_inhibited = status.inhibited_by != NULL,
+                           .suppressions = hash_suppressions(&status),
                            .is_acknowledged = status.ack != NULL};
     bool is_hidden = narrow_routes(s, a, &status);
     s->by_severity[row.severity] += s->routes.count > 0;

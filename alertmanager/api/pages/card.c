@@ -90,7 +90,12 @@ static void compare_places(struct card *c, const struct labels *labels)
 static void count_alert(struct card *c, const struct card_row *row, const struct ack *ack)
 {
     struct alert *a = row->alert;
-    c->count++;
+    if (c->count++ == 0)
+        c->suppressions = row->suppressions;
+    c->has_mixed_suppressions |= row->suppressions != c->suppressions;
+    c->silenced += row->is_silenced;
+    c->inhibited += row->is_inhibited;
+    c->muted += row->is_muted;
     c->digest += hash_mix(a->labels->fingerprint, 0); // sums of bare FNV hashes collide
     c->suppressed += row->is_suppressed;
     c->acknowledged += row->is_acknowledged;
@@ -105,7 +110,7 @@ static void count_alert(struct card *c, const struct card_row *row, const struct
     if (a != c->first && labels_value(c->labels, S("alertname"), NULL).n > 0)
         compare_places(c, a->labels);
     struct card_episode episode = {alert_ref(a), row->route, row->severity,
-                                   row->is_always_suppressed, row->is_acknowledged};
+                                   row->is_silenced || row->is_inhibited, row->is_acknowledged};
     buf_put(&c->episodes, str_from(&episode, sizeof(episode)));
 }
 

@@ -29,8 +29,10 @@ struct card_row {
     struct alert *alert;       // a reference
     const struct route *route; // the alert's main route
     enum severity severity;
-    bool is_suppressed;        // on its main route
-    bool is_always_suppressed; // silenced or inhibited, which holds for all routes
+    bool is_suppressed;             // on its main route
+    bool is_silenced, is_inhibited; // these hold for all routes
+    bool is_muted;                  // on its main route
+    uint64_t suppressions; // a hash of its silences, its inhibitor's name, and its route if muted
     bool is_acknowledged;
 };
 
@@ -83,7 +85,10 @@ struct card {
     enum severity severity; // the worst among its alerts
     time_ns since;          // the earliest startsAt
     size_t count, suppressed, acknowledged;
-    size_t unhandled;      // neither suppressed nor acknowledged
+    size_t silenced, inhibited, muted; // an alert may be in several of these counts
+    uint64_t suppressions;             // of the first alert
+    bool has_mixed_suppressions;       // they are not the same for all alerts
+    size_t unhandled;                  // neither suppressed nor acknowledged
     uint64_t digest;       // a hash of its alerts' label sets, independent of their order
     struct card_row *rows; // unsuppressed alerts first, then in the order of card_rank
     size_t row_count, row_cap;

@@ -109,6 +109,32 @@ void pages_put_integration(struct json_writer *w, str kind, uint32_t idx)
     json_member_str(w, "integration", buf_str(&name));
 }
 
+void pages_put_absent_labels(struct json_writer *w, const struct labels *group, const str *group_by,
+                             size_t count)
+{
+    json_member_object(w, "absentLabels");
+    for (size_t i = 0; i < count; i++) {
+        if (labels_value(group, group_by[i], NULL).n > 0)
+            continue;
+        json_put_key(w, group_by[i]);
+        json_put_str(w, S(""));
+    }
+    json_object_end(w);
+}
+
+void pages_put_route_matchers(struct json_writer *w, const struct labels *group,
+                              const struct route *route)
+{
+    json_member_array(w, "routeMatchers");
+    for (const struct route *r = route; r; r = r->parent) {
+        for (size_t i = 0; i < r->matchers.count; i++) {
+            if (labels_value(group, r->matchers.items[i].name, NULL).n == 0)
+                json_put_matcher(w, &r->matchers.items[i]);
+        }
+    }
+    json_array_end(w);
+}
+
 // ---- what suppresses an alert ------------------------------------------------------------------
 
 static void put_intervals(struct json_writer *w, const struct route *route, struct env *env)
@@ -138,8 +164,14 @@ static void put_silences(struct json_writer *w, struct am *am, struct labels *la
 {
     struct silence_ids ids = {0};
     silences_mutes(am->silences, labels, &ids);
+    size_t last = 0;
+    for (size_t i = 1; i < ids.count; i++) {
+        if (silences_find(am->silences, ids.items[i])->ends_at >
+            silences_find(am->silences, ids.items[last])->ends_at)
+            last = i;
+    }
     for (size_t i = 0; i < ids.count && i < SILENCES_SHOWN_MAX; i++) {
-        const struct silence *s = silences_find(am->silences, ids.items[i]);
+        const struct silence *s = silences_find(am->silences, ids.items[(last + i) % ids.count]);
         json_object_begin(w);
         json_member_str(w, "kind", S("silence"));
         json_member_str(w, "id", s->id);

@@ -67,11 +67,19 @@ void pages_put_flag(struct json_writer *w, const char *key, bool is_so); // omit
 void pages_put_time(struct json_writer *w, const char *key, time_ns t);
 void pages_put_hash(struct json_writer *w, const char *key, uint64_t hash);
 // Writes the member "suppressions": the silences, the inhibiting alert and the time intervals that
-// suppress an alert with these labels on `route`.
+// suppress an alert with these labels on `route`. The silence that ends last comes first.
 void pages_put_suppressions(struct json_writer *w, struct am *am, struct labels *labels,
                             const struct route *route);
 // Writes the member "intervals": only the time intervals among those.
 void pages_put_intervals(struct json_writer *w, const struct route *route, struct env *env);
+// Writes the member "absentLabels": an empty value for each grouping label that the group lacks.
+// A filter needs them to exclude the groups that have those labels.
+void pages_put_absent_labels(struct json_writer *w, const struct labels *group, const str *group_by,
+                             size_t count);
+// Writes the member "routeMatchers": the matchers of the route and its parents, except
+// for those on the group's labels. A filter needs them to exclude the receiver's other routes.
+void pages_put_route_matchers(struct json_writer *w, const struct labels *group,
+                              const struct route *route /* or NULL */);
 
 uint64_t pages_hash_read(str digits); // the inverse of pages_put_hash
 

@@ -146,21 +146,34 @@ static void put_route(struct json_writer *w, struct am *am, const struct card_ro
 }
 
 // Advances *place past the places of its lead and its rows.
-static void put_card(struct json_writer *w, struct am *am, const struct card *c,
+static void put_card(struct json_writer *w, const struct alerts_view *s, const struct card *c,
                      const struct place **place)
 {
+    struct am *am = s->am;
     json_object_begin(w);
     pages_put_hash(w, "id", c->id);
     json_member_str(w, "severity", severity_str(c->severity));
     pages_put_time(w, "since", c->since);
     json_member_u64(w, "count", c->count);
     json_member_u64(w, "suppressed", c->suppressed);
+    if (c->has_mixed_suppressions) {
+        json_member_object(w, "mixedSuppressions");
+        json_member_u64(w, "silenced", c->silenced);
+        json_member_u64(w, "inhibited", c->inhibited);
+        json_member_u64(w, "muted", c->muted);
+        json_object_end(w);
+    }
     json_member_u64(w, "acknowledged", c->acknowledged);
     json_member_u64(w, "unhandled", c->unhandled);
     put_acks(w, am, c);
     pages_put_hash(w, "digest", c->digest);
     json_put_key(w, S("groupLabels"));
     json_put_labels(w, c->labels);
+    pages_put_route_matchers(w, c->labels, c->route);
+    if (c->route)
+        pages_put_absent_labels(w, c->labels, c->route->group_by.items, c->route->group_by.count);
+    else
+        pages_put_absent_labels(w, c->labels, s->group_by, s->group_by_count);
     put_texts(w, c, c->first, true);
     json_put_key(w, S("breakdown"));
     json_put_breakdown(w, &c->counts->parts, &c->counts->severities);
@@ -194,7 +207,7 @@ static void put_cards(struct json_writer *w, const struct alerts_view *s)
     const struct place *next = places.items;
     json_member_array(w, "items");
     for (size_t i = s->from; i < s->to && !w->out->is_full; i++)
-        put_card(w, s->am, s->order[i], &next);
+        put_card(w, s, s->order[i], &next);
     json_array_end(w);
 }
 

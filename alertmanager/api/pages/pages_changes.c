@@ -73,7 +73,7 @@ static void put_peers_without_acks(struct json_writer *w, struct am *am, struct 
     const struct cluster_absent *absent =
         am->cluster ? cluster_absent_peers(am->cluster, mem, &count) : NULL;
     for (size_t i = 0; i < count; i++)
-        json_put_str(w, absent[i].peer);
+        json_put_str(w, absent[i].title);
     json_array_end(w);
 }
 

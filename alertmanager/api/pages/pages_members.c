@@ -67,6 +67,8 @@ static void put_peer_status(struct json_writer *w, const struct pages *p, struct
     json_member_array(w, "troubles");
     for (size_t i = 0; i < problems.count && i < PROBLEMS_LISTED_MAX; i++)
         json_put_str(w, problems.items[i].meaning);
+    if (problems.count > PROBLEMS_LISTED_MAX)
+        json_put_str(w, S("It has more problems, which its Status page lists."));
     json_array_end(w);
     put_names(w, &p->digest.figures);
     json_object_end(w);
@@ -175,6 +177,20 @@ static void put_member(struct pending_query *a, const struct cluster_member *m, 
     json_object_end(w);
 }
 
+static void put_absent(struct json_writer *w, const struct cluster *cluster, struct arena *mem)
+{
+    size_t count = 0;
+    const struct cluster_absent *all = cluster ? cluster_missing_peers(cluster, mem, &count) : NULL;
+    json_member_array(w, "absent");
+    for (size_t i = 0; i < count; i++) {
+        json_object_begin(w);
+        json_member_str(w, "name", all[i].title);
+        json_member_str(w, "cause", str_c(cluster_absence_advice(all[i].cause)));
+        json_object_end(w);
+    }
+    json_array_end(w);
+}
+
 static void on_responses(void *owner)
 {
     struct pending_query *a = owner;
@@ -182,6 +198,10 @@ static void on_responses(void *owner)
     const struct cluster_member alone = {.name = a->query->all->name, .is_self = true};
     size_t count = 1;
     const struct cluster_member *members = cluster ? cluster_members(cluster, &count) : &alone;
+    // Both lists are from this moment. A peer that leaves during the query would else be in
+    // neither.
+    if (a->query->request.p[0] == PAGES_QUERY_STATUS)
+        put_absent(&a->w, cluster, a->r->x->mem);
     json_member_array(&a->w, "members");
     struct reply *replies = arena_array(a->r->x->mem, struct reply, count);
     for (size_t i = 0; i < count; i++)
@@ -234,14 +254,7 @@ static void put_lags(struct json_writer *w, struct cluster *cluster)
 
 void pages_get_members(struct web_request *r, UNUSED str id)
 {
-    size_t count = 0;
-    const struct cluster_absent *absent =
-        r->am->cluster ? cluster_absent_peers(r->am->cluster, r->x->mem, &count) : NULL;
     struct json_writer w = pages_response_begin(r);
-    json_member_array(&w, "absent");
-    for (size_t i = 0; i < count; i++)
-        json_put_str(&w, absent[i].peer);
-    json_array_end(&w);
     put_lags(&w, r->am->cluster);
     pages_query_peers(r, &w, str_from(&(char){PAGES_QUERY_STATUS}, 1));
 }

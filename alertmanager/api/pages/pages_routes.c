@@ -56,6 +56,19 @@ static void put_delivery(struct exploration *e, const struct route *route)
     json_object_end(w);
 }
 
+static void put_fallbacks(struct json_writer *w, const struct route *route)
+{
+    json_member_array(w, "fallbacks");
+    for (const struct route *r = route->fallback; r; r = r->fallback) {
+        json_object_begin(w);
+        json_member_str(w, "receiver", r->receiver->name);
+        json_member_str(w, "of", r->primary->receiver->name);
+        pages_put_time(w, "wait", r->wait);
+        json_object_end(w);
+    }
+    json_array_end(w);
+}
+
 static void put_route(struct exploration *e, const struct route *route)
 {
     static const char *const NAMES[] = {"unreached", "refuses", "late", "passes", "takes"};
@@ -69,6 +82,8 @@ static void put_route(struct exploration *e, const struct route *route)
     pages_put_flag(w, "isEscalation", route->is_escalation);
     pages_put_flag(w, "continues", route->is_continue);
     put_matchers(e, &route->matchers);
+    if (route->fallback)
+        put_fallbacks(w, route);
     if (verdict == VERDICT_TAKES)
         put_delivery(e, route);
     json_member_array(w, "routes");

@@ -612,13 +612,14 @@ components:
     Why:
       type: object
       description: The answers for the alerts that match.
-      required: [unresponsivePeers, total, alerts]
+      required: [unresponsivePeers, total, alike, alerts]
       properties:
         unresponsivePeers: {type: array, items: {type: string}, description: Peers whose failed attempts are not known.}
         total: {type: integer, description: Number of alerts that match.}
+        alike: {type: integer, description: Number of alerts whose first answer reads like that of the first alert.}
         alerts:
           type: array
-          description: At most 20. The worst comes first.
+          description: At most 20. The alert with the worst first answer comes first.
           items:
             type: object
             required: [fingerprint, labels, destinations]
@@ -626,7 +627,7 @@ components:
               fingerprint: {type: string}
               labels: {type: object, additionalProperties: {type: string}}
               place: {$ref: '#/components/schemas/Place'}
-              destinations: {type: array, items: {$ref: '#/components/schemas/Answer'}, description: The worst comes first.}
+              destinations: {type: array, items: {$ref: '#/components/schemas/Answer'}, description: 'In the order failing, waiting, sent, scheduled, suppressed, unneeded.'}
     Answer:
       type: object
       description: The state of one alert at one integration of a route.
@@ -641,7 +642,7 @@ components:
         silencedBy: {type: string, description: ID of the silence that ends last.}
         inhibitedBy: {type: string, description: Fingerprint of the inhibiting alert.}
         since: {type: string, format: date-time, description: When the failures began.}
-        until: {type: string, format: date-time, description: 'When the wait, the silence or the acknowledgement ends.'}
+        until: {type: string, format: date-time, description: 'When the wait, the suppression or the acknowledgement ends.'}
         notifiedAt: {type: string, format: date-time, description: 'The latest accepted notification, if it had the alert as firing.'}
     GroupDecisions:
       type: object

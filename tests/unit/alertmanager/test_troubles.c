@@ -145,8 +145,8 @@ static void a_bad_configuration_is_told_since_the_first_time(void **state)
     check_answer(&w, "GET", "/api/v2/troubles", NULL, 200,
                  "[{\"kind\":\"configuration\",\"name\":\"alertmanager.yml\","
                  "\"since\":\"2026-01-05T00:00:00.000Z\","
-                 "\"meaning\":\"The configuration file could not be loaded. Notifications go by "
-                 "the one before it.\","
+                 "\"meaning\":\"The last reload failed, so the previous configuration is "
+                 "still active.\","
                  "\"error\":\"no routes provided (alertmanager.yml:1)\"}]\n");
     fake_file_set(&w.fake, "alertmanager.yml", S(WORLD_CONFIG));
     api_world_ask(&w, "POST", "/-/reload", NULL);
