@@ -53,6 +53,10 @@ static const struct operation OPERATIONS[] = {
     {"GET", ACCESS_VIEWER, PAGES_PATH "sandbox", PAGES_PATH "sandbox", api_get_sandbox},
     {"POST", ACCESS_RESPONDER, PAGES_PATH "acknowledge", PAGES_PATH "acknowledge",
      pages_post_acknowledge},
+    {"POST", ACCESS_RESPONDER, PAGES_PATH "unacknowledge", PAGES_PATH "unacknowledge",
+     pages_post_unacknowledge},
+    {"GET", ACCESS_VIEWER, PAGES_PATH "resolutions", PAGES_PATH "resolutions",
+     api_get_link_resolutions},
     {"POST", ACCESS_VIEWER, PAGES_PATH "preview", PAGES_PATH "preview", pages_post_preview},
 };
 

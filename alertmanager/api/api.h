@@ -31,6 +31,8 @@
 #define HISTORY_PATH "/api/v2/history"
 #define WHY_PATH     "/api/v2/why"
 
+#define API_NOTHING_TO_ACKNOWLEDGE_TEXT "these alerts have resolved or are acknowledged"
+
 struct api {
     struct am *am;
     time_ns created_at;
@@ -223,6 +225,10 @@ void api_delete_silence(struct web_request *r, str id);
 void api_get_acks(struct web_request *r, str id);
 void api_post_acks(struct web_request *r, str id);
 void api_delete_ack(struct web_request *r, str id);
+// Undoes the acknowledgements of these alerts in the name of the parameter createdBy, and responds.
+void api_undo_acks(struct web_request *r, const struct url_params *p, struct labels *const *alerts,
+                   size_t count);
+void api_get_link_resolutions(struct web_request *r, str id);
 void api_get_history(struct web_request *r, str id);
 void api_get_history_alerts(struct web_request *r, str id);
 void api_get_history_summary(struct web_request *r, str id);

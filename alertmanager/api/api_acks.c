@@ -83,6 +83,7 @@ void api_get_acks(struct web_request *r, UNUSED str id)
 struct ack_call {
     struct web_request *r;
     struct ack_request request;
+    bool replaces;        // false: alerts that are acknowledged already are skipped
     size_t skipped_count; // alerts for which it has no effect
 };
 
@@ -176,7 +177,8 @@ static bool read_alerts(struct ack_call *c, const json *list, time_ns now, struc
         index++;
         s.alert = labels ? alerts_find(c->r->am->alerts, labels) : NULL;
         s.effect = effect_on(c->r->am, &s, item, now);
-        if (s.effect == ACK_HAS_NO_EFFECT) {
+        bool is_kept = !c->replaces && s.alert && acks_covering(c->r->am->acks, s.alert, now);
+        if (s.effect == ACK_HAS_NO_EFFECT || is_kept) {
             c->skipped_count++;
         } else if (!map_find(&seen, labels_hash(labels), map_eq_any, NULL)) {
             map_insert(&seen, labels_hash(labels), labels);
@@ -205,6 +207,9 @@ bool api_ack_read_terms(struct web_request *r, const json *body, struct ack_requ
 static bool read_request(struct ack_call *c, struct err *err)
 {
     struct web_request *r = c->r;
+    struct url_params params;
+    url_params_parse(r->x->query, r->x->mem, &params);
+    c->replaces = api_param_bool(&params, S("replace"), true);
     const json *body = json_parse(r->x->body, false, r->x->mem, err);
     if (!body)
         return err_wrap(err, "invalid JSON");
@@ -274,28 +279,48 @@ void api_post_acks(struct web_request *r, UNUSED str id)
     else if (!read_request(c, &err))
         api_reply_text(r, 400, err_str(&err));
     else if (c->request.alert_count == 0)
-        api_reply_text(r, 409, S("none of these episodes is firing on this peer"));
+        api_reply_text(r, 409,
+                       c->replaces ? S("none of these episodes is firing on this peer")
+                                   : S(API_NOTHING_TO_ACKNOWLEDGE_TEXT));
     else if (!acks_add(r->am->acks, &c->request, on_durable, c, &err))
         api_reply_text(r, err.code == ERR_BUDGET ? 503 : 400, err_str(&err));
+}
+
+// Reads who undoes an acknowledgement. The texts are in the request's arena.
+static bool read_undoer(struct web_request *r, const struct url_params *p, struct ack_author *ret,
+                        struct err *err)
+{
+    struct buf name = {.mem = r->x->mem};
+    buf_put_repaired(&name, url_param_first(p, S("createdBy"), NULL));
+    *ret = (struct ack_author){caller_author(r, buf_str(&name)), caller_name(r)};
+    return name.n <= ACK_TEXT_BYTES_MAX || err_set(err, ERR_LIMIT, "createdBy is too long");
 }
 
 void api_delete_ack(struct web_request *r, str id)
 {
     struct err err = ERR_INIT;
     struct url_params params;
+    struct ack_author author;
     bool has_fingerprint;
     uint64_t fingerprint;
     if (!api_require_acks(r))
         return;
     url_params_parse(r->x->query, r->x->mem, &params);
-    struct buf name = {.mem = r->x->mem};
-    buf_put_repaired(&name, url_param_first(&params, S("createdBy"), NULL));
-    const struct ack_author author = {caller_author(r, buf_str(&name)), caller_name(r)};
-    if (name.n > ACK_TEXT_BYTES_MAX)
-        api_reply_text(r, 400, S("createdBy is too long"));
-    else if (!api_param_fingerprint(&params, &has_fingerprint, &fingerprint, &err))
+    if (!read_undoer(r, &params, &author, &err) ||
+        !api_param_fingerprint(&params, &has_fingerprint, &fingerprint, &err))
         api_reply_text(r, 400, err_str(&err));
     else if (!acks_undo(r->am->acks, id, has_fingerprint ? &fingerprint : NULL, author, on_durable,
                         call_new(r), &err))
         api_reply_text(r, 404, err_str(&err));
+}
+
+void api_undo_acks(struct web_request *r, const struct url_params *p, struct labels *const *alerts,
+                   size_t count)
+{
+    struct err err = ERR_INIT;
+    struct ack_author author;
+    if (!read_undoer(r, p, &author, &err))
+        api_reply_text(r, 400, err_str(&err));
+    else if (!acks_undo_alerts(r->am->acks, alerts, count, author, on_durable, call_new(r), &err))
+        api_reply_text(r, 409, err_str(&err));
 }

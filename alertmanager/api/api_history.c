@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The history: pages of events and of distinct alerts, and summaries.
+// The history: pages of events and of distinct alerts, summaries, and the resolutions of a link.
 #include "alertmanager/api/api.h"
 #include "alertmanager/history/history_query.h"
 #include "alertmanager/wiring/am_history.h"
@@ -7,6 +7,7 @@
 #include "base/core/invariant.h"
 #include "base/text/codec/cursor.h"
 #include "base/text/encode.h"
+#include "notify/templates/ack_link.h"
 
 #define QUERIES_MAX     32 // concurrent queries; further ones are rejected
 #define QUERY_TIME_MAX  DUR_SECONDS(30)
@@ -19,6 +20,7 @@
 struct history_call {
     struct web_request *r;
     struct history_query *query;
+    void (*put)(struct json_writer *, const struct history_call *); // writes the result
     size_t top; // names in each list of a summary
     struct timer timer;
     struct api_walk walk;
@@ -126,17 +128,22 @@ static void put_time(struct json_writer *w, const char *key, time_ns time)
     json_member_time(w, key, time, 0);
 }
 
+// Takes the labels of an event. Returns NULL if the alert store does not have that alert.
+static const struct alert *find_stored(struct am *am, str labels, struct arena *mem)
+{
+    struct buf list = {.mem = mem};
+    for (struct label l; history_labels_next(&labels, &l);)
+        buf_put(&list, str_from(&l, sizeof(l)));
+    const struct labels *found =
+        labels_find(&am->labels, (struct label *)list.p, list.n / sizeof(struct label));
+    return found ? alerts_find(am->alerts, found) : NULL;
+}
+
 // Returns whether the alert of an event without a recorded end is still firing. The alert store is
 // checked, because the history may have lost the end.
 static bool is_still_firing(struct am *am, const struct history_event *e, struct arena *mem)
 {
-    struct buf list = {.mem = mem};
-    str rest = e->labels;
-    for (struct label l; history_labels_next(&rest, &l);)
-        buf_put(&list, str_from(&l, sizeof(l)));
-    const struct labels *labels =
-        labels_find(&am->labels, (struct label *)list.p, list.n / sizeof(struct label));
-    const struct alert *a = labels ? alerts_find(am->alerts, labels) : NULL;
+    const struct alert *a = find_stored(am, e->labels, mem);
     return a && !alerts_is_over(am->alerts, a, env_now(am->env)) &&
            a->starts_at.t < add_saturated(e->time, HISTORY_MISSED_RESOLUTION);
 }
@@ -323,7 +330,7 @@ static void respond(void *owner)
     defer(buf_done) struct buf body = {0};
     struct json_writer w = {.out = &body, .escape = JSON_ESCAPE_GO};
     json_object_begin(&w);
-    (c->query->lists_alerts ? put_alerts : c->query->limit > 0 ? put_page : put_summary)(&w, c);
+    c->put(&w, c);
     put_status(&w, r);
     json_object_end(&w);
     buf_put_c(&body, '\n');
@@ -394,6 +401,7 @@ void api_get_history(struct web_request *r, UNUSED str id)
     if (!c)
         return;
     struct history_query *q = c->query;
+    c->put = put_page;
     q->limit = LIMIT_DEFAULT;
     q->wants_places = api_param_bool(&p, S("places"), false);
     q->scan.filter.to = TIME_MAX;
@@ -411,6 +419,7 @@ void api_get_history_alerts(struct web_request *r, UNUSED str id)
     if (!c)
         return;
     struct history_query *q = c->query;
+    c->put = put_alerts;
     q->lists_alerts = true;
     q->scan.filter.to = TIME_MAX;
     if (read_range(&p, env_now(r->am->env), &q->scan.filter, &err))
@@ -426,10 +435,93 @@ void api_get_history_summary(struct web_request *r, UNUSED str id)
     if (!c)
         return;
     struct history_query *q = c->query;
+    c->put = put_summary;
     q->bucket_count = BUCKETS_DEFAULT;
     q->scan.filter.to = env_now(r->am->env);
     q->scan.filter.from = q->scan.filter.to - DUR_DAYS(1);
     if (read_filter(r->am, &p, q, &err) && read_count(&p, "top", TOP_MAX, &c->top, &err))
         read_count(&p, "buckets", HISTORY_BUCKETS_MAX, &q->bucket_count, &err);
+    start(c, &err);
+}
+
+// ---- the resolutions of a link -----------------------------------------------------------------
+// The alert store soon forgets a resolved alert, but the link in its notification (ack_link.h) may
+// be opened hours later.
+
+#define LINK_BACKDATING_MAX DUR_MINUTES(5) // by which a sender's endsAt may precede the link
+#define LINK_ARRIVAL_MARGIN DUR_MINUTES(1) // by which a peer may record a start after the link
+#define LINK_NAMED_MAX      5
+
+struct link_resolutions { // in the query's arena
+    struct ack_link_scope link;
+    VEC(struct history_event) events; // newest first; they have only a subject, a time and labels
+};
+
+// Runs on the worker.
+static bool add_resolution(struct history_scan *scan, struct history_db *db,
+                           struct history_event *e)
+{
+    struct history_query *q = container_of(scan, struct history_query, scan);
+    struct link_resolutions *found = q->visit_state;
+    time_ns starts_at;
+    if (!ack_link_find(&found->link, e->subject, &starts_at))
+        return true;
+    bool is_earlier_episode = e->time < starts_at;
+    bool is_later_episode = e->other_time - LINK_ARRIVAL_MARGIN > found->link.made_at;
+    if (is_earlier_episode || is_later_episode)
+        return true;
+    const struct history_event kept = {.subject = e->subject,
+                                       .time = e->time,
+                                       .labels = history_db_labels(db, e->subject, &q->mem)};
+    vec_push_in(&found->events, &q->mem, kept);
+    return true;
+}
+
+// Leaves out the alerts that the store has, since the link's page gets those from alerts_view.h.
+static void put_resolutions(struct json_writer *w, const struct history_call *c)
+{
+    struct link_resolutions *found = c->query->visit_state;
+    defer(map_done) struct map seen = {0};
+    json_member_array(w, "ended");
+    for (size_t i = 0; i < found->events.count; i++) {
+        struct history_event *e = &found->events.items[i];
+        uint64_t hash = hash_mix(e->subject, c->query->seed);
+        if (map_find(&seen, hash, map_eq_any, NULL) ||
+            find_stored(c->r->am, e->labels, c->r->x->mem))
+            continue;
+        map_insert(&seen, hash, e);
+        if (seen.count > LINK_NAMED_MAX)
+            continue;
+        json_object_begin(w);
+        json_put_key(w, S("id"));
+        json_put_fingerprint(w, e->subject);
+        json_put_key(w, S("labels"));
+        history_labels_put_json(w, e->labels);
+        json_member_u64(w, "resolvedAt", (uint64_t)MAX(e->time / DUR_MS(1), 0));
+        json_object_end(w);
+    }
+    json_array_end(w);
+    json_member_u64(w, "count", seen.count);
+}
+
+void api_get_link_resolutions(struct web_request *r, UNUSED str id)
+{
+    struct url_params p;
+    struct history_call *c = call_new(r, &p);
+    if (!c)
+        return;
+    struct history_query *q = c->query;
+    struct link_resolutions *found = arena_new(&q->mem, struct link_resolutions);
+    found->link =
+        ack_link_read(url_param_first(&p, S("link"), NULL), am_acks_find_list, r->am, &q->mem);
+    c->put = put_resolutions;
+    q->visit_state = found;
+    q->scan.visit = add_resolution;
+    q->scan.filter.kinds = HISTORY_KIND_BIT(HISTORY_RESOLVED);
+    q->scan.filter.from = found->link.made_at - LINK_BACKDATING_MAX;
+    q->scan.filter.to = TIME_MAX;
+    struct err err = ERR_INIT;
+    if (ack_link_count(&found->link) == 0)
+        err_set(&err, ERR_INVALID, "the link is unknown");
     start(c, &err);
 }

@@ -5,6 +5,8 @@
 #include "alertmanager/wiring/am_events.h"
 #include "alertmanager/wiring/am_history.h"
 #include "base/core/alloc.h"
+#include "base/text/codec/cursor.h"
+#include "base/text/codec/digest.h"
 #include "base/text/unicode.h"
 
 static void log_failure(struct web_request *r, enum log_level level, const char *what,
@@ -222,10 +224,70 @@ static bool check_times(const struct silence_input *in, time_ns now, struct err 
     return true;
 }
 
+// Derives the ID of a new silence from the parameter idempotencyKey. All peers derive the same ID,
+// so a request that is repeated at another peer makes no second silence either. Because of the
+// hash, a client cannot choose the ID of another person's silence.
+static str id_of_key(struct web_request *r, str key)
+{
+    uint8_t hash[SHA256_BYTES];
+    sha256(arena_printf(r->x->mem, "%.*s\n%.*s", STR(caller_name(r)), STR(key)), hash);
+    struct cursor c = cursor_from(str_from(hash, sizeof(hash)));
+    uint64_t high = cursor_be(&c, 8), low = cursor_be(&c, 8);
+    return uuid_from_bits(high, low, arena_alloc(r->x->mem, UUID_BYTES));
+}
+
+static void reply_conflict(struct web_request *r, const char *message, const struct silence *s)
+{
+    defer(buf_done) struct buf body = {0};
+    struct json_writer w = {.out = &body, .escape = JSON_ESCAPE_GO};
+    json_object_begin(&w);
+    json_member_str(&w, "message", str_c(message));
+    json_put_key(&w, S("silence"));
+    json_put_silence(&w, s, env_now(r->am->env));
+    json_object_end(&w);
+    buf_put_c(&body, '\n');
+    api_reply_json(r, 409, buf_str(&body));
+}
+
+// Checks the parameters idempotencyKey and ifUpdatedAt, and sets in->new_id. Returns false if it
+// has responded with an error.
+static bool require_no_conflict(struct web_request *r, struct silence_input *in)
+{
+    struct silences *silences = r->am->silences;
+    struct url_params params;
+    struct zoned_time seen = {0};
+    url_params_parse(r->x->query, r->x->mem, &params);
+    str key = url_param_first(&params, S("idempotencyKey"), NULL);
+    str updated_at = url_param_first(&params, S("ifUpdatedAt"), NULL);
+    if (updated_at.n > 0 && !time_parse_rfc3339(updated_at, &seen)) {
+        api_reply_text(r, 400, S("ifUpdatedAt must be a time in RFC 3339"));
+        return false;
+    }
+    in->new_id = key.n > 0 ? id_of_key(r, key) : S("");
+    if ((key.n > 0 && silences_is_changing(silences, in->new_id)) ||
+        (updated_at.n > 0 && silences_is_changing(silences, in->id))) {
+        api_reply_text(r, 503, S("an earlier request for this silence is still being written"));
+        return false;
+    }
+    const struct silence *made = key.n > 0 ? silences_find(silences, in->new_id) : NULL;
+    if (made) {
+        reply_conflict(r, "a request with this idempotencyKey has already created a silence", made);
+        return false;
+    }
+    // The API shows updatedAt in milliseconds.
+    const struct silence *old = updated_at.n > 0 ? silences_find(silences, in->id) : NULL;
+    if (old && (time_truncate(old->updated_at, DUR_MS(1)) > seen.t ||
+                silence_state(old, env_now(r->am->env)) == SILENCE_EXPIRED)) {
+        reply_conflict(r, "the silence has changed or expired", old);
+        return false;
+    }
+    return true;
+}
+
 static void create(struct web_request *r, struct silence_input *in)
 {
     struct err err = ERR_INIT;
-    if (!caller_require_own_edit(r, in))
+    if (!caller_require_own_edit(r, in) || !require_no_conflict(r, in))
         return;
     in->user = caller_name(r);
     in->created_by = caller_author(r, in->created_by);

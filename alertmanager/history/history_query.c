@@ -255,14 +255,14 @@ bool history_query_start(struct history_query *q, struct history *h)
 {
     struct history_filter *filter = &q->scan.filter;
     assert(filter->from < filter->to &&
-           (q->limit > 0) + q->lists_alerts + (q->bucket_count > 0) == 1);
+           (q->limit > 0) + q->lists_alerts + (q->scan.visit != NULL) + (q->bucket_count > 0) == 1);
     if (q->lists_alerts) {
         q->task.run = list_alerts;
         q->scan.visit = add_alert;
     } else if (q->limit > 0) {
         q->items = arena_array(&q->mem, struct history_item, q->limit);
         q->scan.visit = add_to_page;
-    } else {
+    } else if (q->bucket_count > 0) {
         q->buckets = arena_array(&q->mem, struct history_counts, q->bucket_count + 1);
         q->scan.visit = add_to_summary;
         q->scan.visits_spanning = true;

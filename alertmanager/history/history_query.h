@@ -57,6 +57,9 @@ struct history_query {
     struct json_writer alerts_writer;
     time_ns oldest_event_at;
 
+    // If the caller has set scan.visit, the query only calls that. It may use this, and `mem`.
+    void *visit_state;
+
     // Otherwise it computes a summary, with the range divided into buckets.
     size_t bucket_count;
     struct history_counts *buckets;
@@ -71,8 +74,8 @@ struct history_query {
 };
 
 struct history_query *history_query_new(uint64_t seed);
-// The caller has set scan.filter, perhaps scan.position, one of limit, lists_alerts and
-// bucket_count, on_done and owner. Returns false if the history is closing.
+// The caller has set scan.filter, perhaps scan.position, one of limit, lists_alerts,
+// scan.visit and bucket_count, on_done and owner. Returns false if the history is closing.
 bool history_query_start(struct history_query *q, struct history *h);
 // Adds the time of an alert that still fires to a finished summary, if the filter selects it. The
 // history cannot distinguish such an alert from one whose resolution it has missed.

@@ -338,26 +338,43 @@ bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn
     return true;
 }
 
+// Appends the record that undoes `active`, unless that has ended already.
+static void put_undone(const struct acks *acks, const struct ack *active, struct ack_author author,
+                       time_ns now, struct buf *records)
+{
+    if (!active || active->state != ACK_ACTIVE || active->ends_at <= now)
+        return;
+    struct ack undone = *active;
+    undone.state = ACK_UNDONE;
+    undone.author = author;
+    undone.comment = S("");
+    put_successor(acks, undone, records);
+}
+
 bool acks_undo(struct acks *acks, str id, const uint64_t *fingerprint, struct ack_author author,
                file_done_fn *on_done, void *owner, struct err *err)
 {
     struct buf records = {0};
     time_ns now = env_now(acks->opt.env);
-    map_each (struct ack, active, &acks->store.items) {
-        if (active->state != ACK_ACTIVE || active->ends_at <= now) // it has ended already
-            continue;
-        if (!str_eq(active->id, id))
-            continue;
-        if (fingerprint && active->labels->fingerprint != *fingerprint) // only one alert is meant
-            continue;
-        struct ack undone = *active;
-        undone.state = ACK_UNDONE;
-        undone.author = author;
-        undone.comment = S("");
-        put_successor(acks, undone, &records);
+    map_each (struct ack, ack, &acks->store.items) {
+        if (str_eq(ack->id, id) && (!fingerprint || ack->labels->fingerprint == *fingerprint))
+            put_undone(acks, ack, author, now, &records);
     }
     if (records.n == 0)
         return err_set(err, ERR_NOT_FOUND, "no active acknowledgement has this ID");
+    store_apply_now(commit(acks, &records, on_done, owner));
+    return true;
+}
+
+bool acks_undo_alerts(struct acks *acks, struct labels *const *alerts, size_t count,
+                      struct ack_author author, file_done_fn *on_done, void *owner, struct err *err)
+{
+    struct buf records = {0};
+    time_ns now = env_now(acks->opt.env);
+    for (size_t i = 0; i < count; i++)
+        put_undone(acks, find(acks, alerts[i]), author, now, &records);
+    if (records.n == 0)
+        return err_set(err, ERR_NOT_FOUND, "these alerts no longer have this acknowledgement");
     store_apply_now(commit(acks, &records, on_done, owner));
     return true;
 }

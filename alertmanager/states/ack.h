@@ -65,7 +65,7 @@ struct acks_out { // each callback may be NULL
     void (*broadcast)(void *owner, str records);
     // Called after a local or a peer's record was stored. The callback may call acks_resolve.
     void (*on_change)(void *owner, const struct ack *ack);
-    // Called when acks_add or acks_undo has taken effect, with the request's records: at least one.
+    // Called when a user's change has taken effect, with the request's records: at least one.
     void (*on_user_change)(void *owner, struct ack *const *acks, size_t count);
     void *owner;
 };
@@ -118,6 +118,11 @@ bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn
 // not NULL. Takes effect at once, like a shortening in acks_add. Error: ERR_NOT_FOUND.
 bool acks_undo(struct acks *acks, str id, const uint64_t *fingerprint, struct ack_author author,
                file_done_fn *on_done, void *owner, struct err *err);
+// Undoes the acknowledgements of these alerts in one change, and leaves all other alerts alone.
+// Otherwise it is like acks_undo.
+bool acks_undo_alerts(struct acks *acks, struct labels *const *alerts, size_t count,
+                      struct ack_author author, file_done_fn *on_done, void *owner,
+                      struct err *err);
 // Cancels the pending on_done callbacks to `owner`. The changes that it has requested are still
 // made.
 void acks_cancel(struct acks *acks, const void *owner);

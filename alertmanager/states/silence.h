@@ -145,7 +145,8 @@ struct silence_matcher_set {
 };
 
 struct silence_input {
-    str id; // empty: a new silence
+    str id;     // empty: a new silence
+    str new_id; // an unused ID, in case that a silence is created; empty: a random one
     const struct silence_matcher_set *sets;
     size_t set_count;
     time_ns starts_at; // TIME_UNSET: now
@@ -165,6 +166,12 @@ bool silence_is_lifted_by(const struct silence *s, const struct silence_input *i
 
 // Validates a new silence. The error has no prefix: "at least one matcher set required", …
 bool silence_check(const struct silence_input *in, enum name_mode names, struct err *err);
+
+// Validates the matchers of a new silence, as silences_set does.
+bool silences_check_matchers(const struct silences *s, const struct silence_matcher_set *set,
+                             struct err *err);
+// Returns whether a local change of this silence is still waiting for the disk.
+bool silences_is_changing(const struct silences *s, str id);
 
 // Creates a silence, or updates the one that in->id names. The update keeps the ID if
 // silence_can_update allows; otherwise a new silence is created and the old one expires.

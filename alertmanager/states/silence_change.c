@@ -73,6 +73,12 @@ static const struct silence_stored *newest(const struct silences *s, str id)
     return found;
 }
 
+bool silences_is_changing(const struct silences *s, str id)
+{
+    const struct silence_slot *slot = silences_slot(s, id);
+    return newest(s, id) != (slot ? slot->stored : NULL);
+}
+
 static size_t count_with_new(const struct silences *s)
 {
     size_t count = s->store.items.count;
@@ -179,7 +185,7 @@ static const struct silence *make_new(struct silence_change *c,
     }
     in->starts_at = MAX(in->starts_at, now);
     char text[SILENCE_ID_BYTES];
-    str id = env_uuid(s->env, text);
+    str id = in->new_id.n > 0 ? in->new_id : env_uuid(s->env, text);
     if (!encode_own(s, in, id, now, err) || !has_room(s, id, err))
         return NULL;
     if (previous && silence_state(&previous->pub, now) != SILENCE_EXPIRED) {
@@ -188,6 +194,13 @@ static const struct silence *make_new(struct silence_change *c,
         assert(is_encoded); // the same call succeeded above
     }
     return change_add(c);
+}
+
+bool silences_check_matchers(const struct silences *s, const struct silence_matcher_set *set,
+                             struct err *err)
+{
+    const struct silence_input in = {.sets = set, .set_count = 1, .starts_at = 1, .ends_at = 1};
+    return silence_check(&in, s->opt.names, err) || err_wrap(err, "invalid silence");
 }
 
 const struct silence *silences_set(struct silences *s, const struct silence_input *in,

@@ -15,6 +15,11 @@ uint64_t env_random_below(struct env *e, uint64_t n)
 str env_uuid(struct env *env, char text[UUID_BYTES])
 {
     uint64_t high = env_random(env), low = env_random(env);
+    return uuid_from_bits(high, low, text);
+}
+
+str uuid_from_bits(uint64_t high, uint64_t low, char text[UUID_BYTES])
+{
     high = (high & ~0xf000ULL) | 0x4000;
     low = (low & ~(3ULL << 62)) | 1ULL << 63;
     char digits[32];

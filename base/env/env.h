@@ -83,3 +83,5 @@ static inline void env_timer_cancel(struct env *e, struct timer *t)
 #define UUID_BYTES 36
 // Writes a random UUID (RFC 9562 §5.4) to `text`, without a terminating NUL.
 str env_uuid(struct env *env, char text[UUID_BYTES]);
+// Does the same with random bits that the caller has.
+str uuid_from_bits(uint64_t high, uint64_t low, char text[UUID_BYTES]);

@@ -30,6 +30,7 @@ WRITES = {
     "POST /api/v2/acknowledgements": "responder",
     "DELETE /api/v2/acknowledgement/": "responder",
     "POST /api/v2/pages/acknowledge": "responder",
+    "POST /api/v2/pages/unacknowledge": "responder",
     "POST /api/v2/pages/preview": "viewer",
     "POST /api/v2/receivers/test": "admin",
     "POST /api/v2/shadow": "admin",

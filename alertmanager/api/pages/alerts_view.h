@@ -27,6 +27,7 @@
 //   link         a token (notify/templates/ack_link.h): selects its episodes, as one card
 //   rows         repeatable, <card's ID>:<n>: a page of that card's alerts, from the nth on
 //   value        the facets count only values that contain this text
+//   asSilence    if true, a filter that would be invalid as a silence is rejected
 // Thread: core.
 #pragma once
 #include "alertmanager/api/pages/card.h"

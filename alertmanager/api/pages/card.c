@@ -67,6 +67,7 @@ static void count_ack(struct card *c, const struct ack *ack, struct alert *a)
 {
     uint64_t id = xxh64(ack->id);
     size_t i = 0;
+    c->ack_digest += hash_mix(a->labels->fingerprint, id);
     while (i < c->ack_count && c->acks[i].id != id)
         i++;
     if (i == CARD_ACKS_MAX)

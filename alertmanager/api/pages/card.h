@@ -90,6 +90,7 @@ struct card {
     bool has_mixed_suppressions;       // they are not the same for all alerts
     size_t unhandled;                  // neither suppressed nor acknowledged
     uint64_t digest;       // a hash of its alerts' label sets, independent of their order
+    uint64_t ack_digest;   // a hash of which alert has which acknowledgement
     struct card_row *rows; // unsuppressed alerts first, then in the order of card_rank
     size_t row_count, row_cap;
     size_t rows_from, rows_to; // the requested range of rows

@@ -5,6 +5,8 @@
 //   changes      responds when something has changed                   state_digest.h
 //   alerts       the groups on the screen, and totals over all         alerts_view.h
 //   acknowledge  acknowledges a card as it was displayed, or a link    alerts_view.h
+//   unacknowledge  undoes that, for the alerts of one card or link     alerts_view.h
+//   resolutions  a link's alerts that only the history still knows     api_history.c
 //   failures     the notifications that are failing on any peer        peer_query.h
 //   silences     the silences on the screen
 //   routes       the routes that match some labels
@@ -46,6 +48,7 @@ void pages_free(struct pages *p); // when no request is left
 void pages_get_changes(struct web_request *r, str id);
 void pages_get_alerts(struct web_request *r, str id);
 void pages_post_acknowledge(struct web_request *r, str id);
+void pages_post_unacknowledge(struct web_request *r, str id);
 void pages_get_failures(struct web_request *r, str id);
 void pages_get_silences(struct web_request *r, str id);
 void pages_get_routes(struct web_request *r, str id);

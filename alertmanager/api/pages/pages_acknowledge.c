@@ -10,6 +10,14 @@
 //
 // The body is that of POST /api/v2/acknowledgements without `alerts`. Alerts that are acknowledged
 // already are left alone, unless the parameter `replace` is true.
+//
+// POST /api/v2/pages/unacknowledge takes the same parameters, and `createdBy`. It undoes the
+// acknowledgements of those alerts only. Other alerts with the same acknowledgement keep it.
+//
+// Either of two further parameters limits both requests to acknowledgements that the person has
+// seen. Alerts without an acknowledgement are then left alone.
+//   id         selects the alerts that have this acknowledgement
+//   ackDigest  is the card's; if an acknowledgement has changed since, the request is rejected
 #include "alertmanager/api/pages/alerts_view.h"
 #include "base/core/alloc.h"
 
@@ -23,6 +31,8 @@ struct card_call { // in the request's arena
     time_ns as_of;
     struct ack_link_scope link; // empty for a card
     bool replaces;
+    bool needs_ack; // only acknowledged alerts are meant
+    str ack_id;     // only the alerts with this acknowledgement are meant; empty: any
     size_t acknowledged_count;
     struct ack_subject batch[ACK_ALERTS_MAX];
 };
@@ -43,8 +53,7 @@ static void respond(struct card_call *c, const struct err *err)
     if (c->acknowledged_count == 0) {
         bool has_failed = err->code != ERR_NONE;
         api_reply_text(r, has_failed ? 500 : 409,
-                       has_failed ? err_str(err)
-                                  : S("these alerts have resolved or are acknowledged"));
+                       has_failed ? err_str(err) : S(API_NOTHING_TO_ACKNOWLEDGE_TEXT));
         return;
     }
     struct json_writer w = pages_response_begin(r);
@@ -52,6 +61,12 @@ static void respond(struct card_call *c, const struct err *err)
     json_member_u64(&w, "acknowledged", c->acknowledged_count);
     json_member_nonempty(&w, "error", err_str(err));
     pages_response_end(r, &w);
+}
+
+static bool has_chosen_ack(const struct am *am, const struct alert *a, str id, time_ns now)
+{
+    const struct ack *ack = acks_covering(am->acks, a, now);
+    return ack && (id.n == 0 || str_eq(ack->id, id));
 }
 
 // Returns whether the alert still needs the acknowledgement. That of a card must have been firing
@@ -63,6 +78,8 @@ static bool find_subject(const struct card_call *c, const struct labels *labels,
     time_ns now = env_now(am->env);
     const struct alert *a = alerts_find(am->alerts, labels);
     if (!a || (!c->replaces && acks_covering(am->acks, a, now)))
+        return false;
+    if (c->needs_ack && !has_chosen_ack(am, a, c->ack_id, now))
         return false;
     if (alerts_view_find_linked(am, &c->link, a, now, ret))
         return ret->effect != ACK_HAS_NO_EFFECT;
@@ -95,13 +112,22 @@ static void store_next_batch(void *owner, const struct err *previous)
         respond(c, &err);
 }
 
-static bool is_displayed_card(const struct alerts_view *s)
+// Returns false if it has responded with an error, because the person has seen something else.
+static bool require_as_displayed(struct web_request *r, const struct alerts_view *s)
 {
-    defer(buf_done) struct buf digest = {0};
-    if (!s->as_of || !s->only || s->from == s->to)
+    const struct card *card = s->from < s->to ? s->order[s->from] : NULL;
+    str digest = url_param_first(&s->query.params, S("digest"), NULL);
+    str ack_digest = url_param_first(&s->query.params, S("ackDigest"), NULL);
+    bool has_same_alerts = s->as_of && s->only && card && card->digest == pages_hash_read(digest);
+    if (!s->has_link && !has_same_alerts) {
+        api_reply_text(r, 409, S("the group has changed; check its alerts and try again"));
         return false;
-    buf_put_hex64(&digest, s->order[s->from]->digest);
-    return str_eq(buf_str(&digest), url_param_first(&s->query.params, S("digest"), NULL));
+    }
+    if (ack_digest.n > 0 && (!card || card->ack_digest != pages_hash_read(ack_digest))) {
+        api_reply_text(r, 409, S("the acknowledgements have changed; check them and try again"));
+        return false;
+    }
+    return true;
 }
 
 static void on_view_done(struct web_request *r, struct alerts_view *s)
@@ -113,10 +139,8 @@ static void on_view_done(struct web_request *r, struct alerts_view *s)
         api_reply_text(r, 400, err_str(&err));
         return;
     }
-    if (!s->has_link && !is_displayed_card(s)) {
-        api_reply_text(r, 409, S("the group has changed; check its alerts and acknowledge again"));
+    if (!require_as_displayed(r, s))
         return;
-    }
     c->r = r;
     c->request.id = env_uuid(r->am->env, arena_alloc(r->x->mem, UUID_BYTES));
     c->request.alerts = c->batch;
@@ -125,6 +149,8 @@ static void on_view_done(struct web_request *r, struct alerts_view *s)
     c->as_of = s->as_of;
     c->link = (struct ack_link_scope){s->link.made_at, arena_str(r->x->mem, s->link.episodes)};
     c->replaces = api_param_bool(&s->query.params, S("replace"), false);
+    c->ack_id = arena_str(r->x->mem, url_param_first(&s->query.params, S("id"), NULL));
+    c->needs_ack = c->ack_id.n || url_param_first(&s->query.params, S("ackDigest"), NULL).n;
     web_on_cancel(r, call_done, c);
     store_next_batch(c, &err);
 }
@@ -135,4 +161,27 @@ void pages_post_acknowledge(struct web_request *r, UNUSED str id)
         api_reply_text(r, 413, S("the body is larger than 32 KiB"));
     else if (api_require_acks(r))
         alerts_view_submit(r, on_view_done);
+}
+
+static void undo_selected(struct web_request *r, struct alerts_view *s)
+{
+    if (!require_as_displayed(r, s))
+        return;
+    str id = url_param_first(&s->query.params, S("id"), NULL);
+    struct labels *const *selected = (struct labels *const *)s->selected.p;
+    size_t selected_count = s->selected.n / sizeof(struct labels *), count = 0;
+    struct labels **chosen = arena_array(&s->query.mem, struct labels *, selected_count + 1);
+    time_ns now = env_now(r->am->env);
+    for (size_t i = 0; i < selected_count; i++) {
+        const struct alert *a = alerts_find(r->am->alerts, selected[i]);
+        if (a && has_chosen_ack(r->am, a, id, now))
+            chosen[count++] = selected[i];
+    }
+    api_undo_acks(r, &s->query.params, chosen, count);
+}
+
+void pages_post_unacknowledge(struct web_request *r, UNUSED str id)
+{
+    if (api_require_acks(r))
+        alerts_view_submit(r, undo_selected);
 }

@@ -167,6 +167,7 @@ static void put_card(struct json_writer *w, const struct alerts_view *s, const s
     json_member_u64(w, "unhandled", c->unhandled);
     put_acks(w, am, c);
     pages_put_hash(w, "digest", c->digest);
+    pages_put_hash(w, "ackDigest", c->ack_digest);
     json_put_key(w, S("groupLabels"));
     json_put_labels(w, c->labels);
     pages_put_route_matchers(w, c->labels, c->route);
@@ -306,17 +307,39 @@ static void continue_view(void *owner)
     }
 }
 
+// Returns false if the parameter `asSilence` is true, and a silence with the filter's matchers
+// would be rejected.
+static bool check_as_silence(const struct am *am, struct api_query *q, struct err *err)
+{
+    if (!api_param_bool(&q->params, S("asSilence"), false))
+        return true;
+    struct silence_matcher *items =
+        arena_array(&q->mem, struct silence_matcher, q->filter.count + 1);
+    for (size_t i = 0; i < q->filter.count; i++) {
+        const struct matcher *m = &q->filter.items[i];
+        items[i] = (struct silence_matcher){m->op, m->name, m->value};
+    }
+    const struct silence_matcher_set set = {items, q->filter.count};
+    return silences_check_matchers(am->silences, &set, err);
+}
+
 void alerts_view_submit(struct web_request *r,
                         void (*on_done)(struct web_request *, struct alerts_view *))
 {
     struct pages *p = r->am->api->pages;
     struct api_query query;
+    struct err err = ERR_INIT;
     if (p->view_count == PAGES_VIEWS_MAX) {
         api_reply_text(r, 503, S("too many requests are waiting for alerts; retry later"));
         return;
     }
     if (!api_query_read(r, &query))
         return;
+    if (!check_as_silence(r->am, &query, &err)) {
+        api_query_done(&query);
+        api_reply_text(r, 400, err_str(&err));
+        return;
+    }
     struct view_request *q = mem_new(struct view_request);
     q->pages = p;
     q->r = r;

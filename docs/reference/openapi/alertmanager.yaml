@@ -80,14 +80,26 @@ paths:
       operationId: postSilences
       summary: Create or update a silence
       description: An update that cannot be made in place, such as one of the matchers, expires the silence and returns a new ID.
+      parameters:
+        - name: ifUpdatedAt
+          in: query
+          description: The updatedAt of the silence as you read it. If it has changed since, or has expired, the status is 409 (Tocsin only).
+          schema: {type: string, format: date-time}
+        - name: idempotencyKey
+          in: query
+          description: A random text. If your request with this key has already created a silence, the status is 409 (Tocsin only).
+          schema: {type: string}
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/PostableSilence'}}}}
       responses:
         '200': {description: 'The silence is on disk, or lifts an earlier one and is written when the disk is back.', content: {application/json: {schema: {$ref: '#/components/schemas/SilenceCreated'}}}}
         '400': {description: 'The silence is invalid, exceeds a limit, or is defined in the overlay.'}
         '404': {description: No silence has this ID., content: {application/json: {schema: {type: string}}}}
+        '409':
+          description: Nothing was saved, because of ifUpdatedAt or idempotencyKey. The body has the silence as it is now.
+          content: {application/json: {schema: {type: object, properties: {message: {type: string}, silence: {$ref: '#/components/schemas/Silence'}}}}}
         '422': {description: The body does not match the schema., content: {application/json: {schema: {$ref: '#/components/schemas/SchemaError'}}}}
         '500': {description: The silence could not be stored., content: {application/json: {schema: {type: string}}}}
-        '503': {description: Memory is short., content: {application/json: {schema: {type: string}}}}
+        '503': {description: 'Memory is short, or an earlier request for this silence is still being written.', content: {application/json: {schema: {type: string}}}}
   '/api/v2/silence/{silenceID}':
     get:
       operationId: getSilence
@@ -121,13 +133,15 @@ paths:
       operationId: postAcknowledgements
       summary: Acknowledge alerts (Tocsin only)
       description: Stops repeat notifications and escalations until a flush sees the alert resolved, or the acknowledgement expires.
+      parameters:
+        - {name: replace, in: query, description: 'If false, alerts that are acknowledged already are skipped.', schema: {type: boolean, default: true}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/PostableAcknowledgement'}}}}
       responses:
         '200':
           description: The acknowledgement is on disk, or shortens an earlier one and is written when the disk is back.
           content: {application/json: {schema: {$ref: '#/components/schemas/AcknowledgementCreated'}}}
         '400': {description: The request is invalid., content: {application/json: {schema: {type: string}}}}
-        '409': {description: None of the alerts fires or can still escalate on this peer., content: {application/json: {schema: {type: string}}}}
+        '409': {description: 'All alerts were skipped, or none of them fires or can still escalate on this peer.', content: {application/json: {schema: {type: string}}}}
         '413': {description: The body is too large., content: {application/json: {schema: {type: string}}}}
         '500': {description: The acknowledgement could not be stored., content: {application/json: {schema: {type: string}}}}
         '503': {description: 'Memory is short, or this peer cannot read its acknowledgements.', content: {application/json: {schema: {type: string}}}}
@@ -317,6 +331,10 @@ paths:
   /api/v2/pages/sandbox:
     get: {summary: Serves the web UI; unstable, x-unstable: true, responses: {default: {description: Not specified.}}}
   /api/v2/pages/preview:
+    post: {summary: Serves the web UI; unstable, x-unstable: true, responses: {default: {description: Not specified.}}}
+  /api/v2/pages/resolutions:
+    get: {summary: Serves the web UI; unstable, x-unstable: true, responses: {default: {description: Not specified.}}}
+  /api/v2/pages/unacknowledge:
     post: {summary: Serves the web UI; unstable, x-unstable: true, responses: {default: {description: Not specified.}}}
   /api/v2/pages/acknowledge:
     post: {summary: Serves the web UI; unstable, x-unstable: true, responses: {default: {description: Not specified.}}}
