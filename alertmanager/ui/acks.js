@@ -15,13 +15,22 @@ import { age, counted, DAY, figure, HOUR, span } from "./words.js";
 
 /** @import { Ack, AckResult, AckTerms, Card, Row } from "./api.js" */
 /** @import { Then } from "./attempt.js" */
+/** @import { Attributes, Child } from "./dom.js" */
 
 /** The episodes that a person has seen, fixed when they were displayed.
- * @typedef {{ count: number, name: string, save: (terms: AckTerms) => Promise<AckResult> }} Target */
+ * `key` is the ID of their card or row. `replaced` are the acknowledgements that they have, and `undo` takes back what `save` has done.
+ * @typedef {{
+ *     key: string, count: number, name: string, replaced?: Ack[],
+ *     save: (terms: AckTerms) => Promise<AckResult>, undo?: (id: string) => Promise<unknown>,
+ * }} Target */
 
 export const DURATION = HOUR; // of one click
 const DURATION_MAX = 30 * DAY;
 const ENDS = ["1 h", "4 h", "12 h", "tomorrow 9:00"];
+
+/** The form that the server has rejected last. Opening it again brings back what was typed.
+ * @type {{ key: string, edits: { end?: string, comment?: string } } | undefined} */
+let rejected;
 
 /** @param {Card} card */
 export const isAcknowledged = (card) => card.acknowledged > 0 && card.unhandled === 0;
@@ -33,21 +42,36 @@ function nameOf(card, rows) {
     return alertName({ labels, place: (rows.at(0) ?? card.lead).place }) || "several kinds of alerts";
 }
 
-/** Other people's acknowledgements are replaced only if there is nothing else to acknowledge.
- * @param {Card} card @param {Row[]} rows @returns {Target} */
+/** How many alerts have one of these acknowledgements. @param {Ack[]} acks */
+const covered = (acks) => acks.reduce((sum, ack) => sum + ack.count, 0);
+
+/** @param {string} id */
+const undoWhole = (id) => api.undoAck(id, settings.creator());
+
+/** The rows that are not acknowledged yet. @param {Card} card @param {Row[]} rows @returns {Target} */
 export function rowsTarget(card, rows) {
-    const open = rows.filter((row) => !row.ack), chosen = open.length ? open : rows;
-    const alerts = chosen.map((row) => ({ labels: { ...card.labels, ...row.labels }, startsAt: time.iso(row.since) }));
-    return { count: alerts.length, name: nameOf(card, chosen), save: (terms) => api.acknowledge(alerts, terms) };
+    const open = rows.filter((row) => !row.ack);
+    const alerts = open.map((row) => ({ labels: { ...card.labels, ...row.labels }, startsAt: time.iso(row.since) }));
+    return { key: rows.length === card.count ? card.id : rows[0].id, count: alerts.length, name: nameOf(card, open),
+        save: (terms) => api.acknowledge(alerts, terms), undo: undoWhole };
 }
 
-/** @param {Card} card @param {api.Survey} survey that it came from @returns {Target} */
-export function cardTarget(card, survey) {
-    if (card.rows.length === card.count) {
-        return rowsTarget(card, card.rows);
-    }
-    return { count: card.count - card.acknowledged || card.count, name: nameOf(card, []),
-        save: (terms) => api.acknowledgeCard(survey, card, terms) };
+/** The card's alerts that are not acknowledged yet. @param {Card} card @returns {Target} */
+export const openTarget = (card) => ({ key: card.id, count: card.count - card.acknowledged, name: nameOf(card, []),
+    save: (terms) => api.acknowledgeIn(card.scope, terms), undo: undoWhole });
+
+/** @param {Card} card */
+export const cardTarget = (card) => (card.rows.length === card.count ? rowsTarget(card, card.rows) : openTarget(card));
+
+/** The card's alerts that are acknowledged. If they share one acknowledgement, undoing the change restores its terms.
+ * @param {Card} card @returns {Target} */
+export function changeTarget(card) {
+    const [{ createdBy, comment, endsAt }] = card.acks, replacing = [...card.scope, ["replace", true]];
+    return {
+        key: card.id, count: card.acknowledged, name: nameOf(card, card.count === 1 ? [card.lead] : []), replaced: card.acks,
+        save: (terms) => api.acknowledgeIn([...replacing, ["ackDigest", card.ackDigest]], terms),
+        undo: card.acks.length > 1 ? undefined : (id) => api.acknowledgeIn([...replacing, ["id", id]], { createdBy, comment, endsAt }),
+    };
 }
 
 // ---- showing ------------------------------------------------------------------------------------
@@ -73,63 +97,108 @@ export function ackSummary({ acks, acknowledged, count }) {
     return acknowledged > 0 && h("span.marked", { class: acks[0]?.count === count && "closed" }, shape("acknowledged"), h("span", null,
         h("b", null, acknowledged === count ? "Acknowledged" : `${figure(acknowledged)} of ${figure(count)} acknowledged`),
         acks.length > 0 && ` by ${[...new Set(acks.map(author))].join(", ")}`,
+        acknowledged > covered(acks) && " and possibly others",
         isOne && [`, ${timeLeft(acks[0])}`, acks[0].comment && h("span.closed", null, `: ${acks[0].comment}`)]));
 }
 
-/** @param {Ack} ack @param {Then} then @param {{ what?: string, fingerprint?: string }} [scope] fingerprint: undo for that alert only */
-export const ackLine = (ack, then, { what = "Acknowledged", fingerprint } = {}) => h("p.marked", { key: ack.id },
+/** @param {Ack} ack @param {string} what @param {Child} [control] */
+const ackLine = (ack, what, control) => h("p.marked", { key: ack.id },
     shape("acknowledged"),
     h("span", null, joined([[`${what} by ${author(ack)} `, time.relative(Date.parse(ack.createdAt))], timeLeft(ack)], ", "),
-        ack.comment && [": ", linked(ack.comment)], " ", mayRespond() && action("Undo", () => undo([ack.id], then, fingerprint))));
+        ack.comment && [": ", linked(ack.comment)], " ", mayRespond() && control));
+
+/** @param {Row} row @param {Then} then */
+export const rowAckLine = (row, then) => row.ack && ackLine(row.ack, "Acknowledged", undoRowButton("Undo", row, then));
+
+/** @param {number} count of the alerts whose acknowledgements are not listed */
+const unlisted = (count) => count > 0 && h("p.soft", null, `Not listed: the acknowledgements of ${counted(count, "more alert")}.`);
+
+/** A line for each acknowledgement. Its Undo concerns only the alerts of the card.
+ * @param {Card} card @param {Then} then @param {boolean} [showsCounts] */
+export const cardAckLines = (card, then, showsCounts = true) => [
+    card.acks.map((ack) => ackLine(ack, showsCounts ? `${counted(ack.count, "alert")} acknowledged` : "Acknowledged",
+        undoButton("Undo", `${card.id} ${ack.id}`, () => api.unacknowledgeIn([...card.scope, ["id", ack.id]], settings.creator()), then))),
+    unlisted(card.acknowledged - covered(card.acks))];
 
 // ---- changing -----------------------------------------------------------------------------------
 
-/** @param {string[]} ids @param {Then} then @param {string} [fingerprint] */
-export const undo = (ids, then, fingerprint) => attempt(async () => {
-    for (const id of ids) {
-        await api.undoAck(id, settings.creator(), fingerprint);
+/** Ignores a click that was probably aimed at something else.
+ * @param {string} done "acknowledged" @param {() => unknown} act @returns {(event: MouseEvent) => unknown} */
+const aimed = (done, act) => (event) => {
+    if (event.detail > 1) { // the first click has moved another button under the pointer
+        return undefined;
     }
-    showNotice("Acknowledgement undone");
-}, then);
+    return hitsMoved(event) ? showNotice(`The list had just moved, so nothing was ${done}.`) : act();
+};
 
-/** @param {Target} target @param {AckTerms} terms @param {number} end @param {Then} then */
-async function save(target, terms, end, then) {
-    const { id, acknowledged, error } = await target.save(terms), missed = target.count - acknowledged;
-    showNotice(`${counted(acknowledged, "alert")} acknowledged until ${time.said(end)}:`, h("b", null, target.name),
+/** @param {string} text @param {string} key @param {() => Promise<unknown>} request @param {Then} then
+ * @param {Attributes} [attributes] */
+const undoButton = (text, key, request, then, attributes) => action(text, aimed("undone", () =>
+    attempt({ key }, () => request().then(() => "Acknowledgement undone"), then)), attributes);
+
+/** @param {string} text @param {Row} row @param {Then} then @param {Attributes} [attributes] */
+export const undoRowButton = (text, row, then, attributes) =>
+    undoButton(text, row.id, () => api.undoAck(row.ack?.id ?? "", settings.creator(), row.id), then, attributes);
+
+/** @param {Card} card @param {Then} then */
+export const unacknowledgeButton = (card, then) =>
+    undoButton("Unacknowledge", card.id, () => api.unacknowledgeIn([...card.scope, ["ackDigest", card.ackDigest]], settings.creator()), then);
+
+/** Returns the notice. @param {Target} target @param {AckTerms} terms @param {Then} then */
+async function save(target, terms, then) {
+    const { id, acknowledged, error } = await target.save(terms), missed = target.count - acknowledged, { key, name, undo } = target;
+    const undone = target.replaced ? "The former acknowledgement applies again" : "Acknowledgement undone";
+    return [`${counted(acknowledged, "alert")} acknowledged until ${time.said(Date.parse(terms.endsAt))}:`, h("b", null, name),
         error ? h("span.error", null, "The others failed: " + error)
             : missed > 0 && h("span", null, `(${figure(missed)} had changed)`),
-        action("Undo", () => undo([id], then), { "data-key": "u" }),
-        peerWarning() && h("span.warning", null, peerWarning()));
+        undo && action("Undo", () => attempt({ key, name }, () => undo(id).then(() => undone), then), { "data-key": "u" }),
+        peerWarning() && h("span.warning", null, peerWarning())];
 }
 
-/** The form, for a comment and another duration. @param {Target} target @param {Then} then */
+/** The form, for a comment and another duration. It begins with the comments and the earliest end of what it replaces.
+ * @param {Target} target @param {Then} then */
 export function offerAck(target, then) {
-    const typed = { creator: settings.creator(), end: span(DURATION), comment: "" }, isNameKnown = typed.creator !== "";
+    const { key, name, replaced = [] } = target, firstEnd = Math.min(...replaced.map((ack) => Date.parse(ack.endsAt)));
+    const first = { end: replaced.length ? time.written(firstEnd) : span(DURATION),
+        comment: [...new Set(replaced.map((ack) => ack.comment).filter(Boolean))].join("; ") };
+    const typed = { creator: settings.creator(), ...first, ...rejected?.key === key && rejected.edits }, isNameKnown = typed.creator !== "";
     let rejection = "";
+    rejected = undefined;
     function readEnd() {
-        const end = time.readMoment(typed.end, time.now()), ms = end - time.now();
+        const end = replaced.length && typed.end === first.end ? firstEnd : time.readMoment(typed.end, time.now()), ms = end - time.now();
         return { end, problem: Number.isNaN(end) ? "Try “90m”, “2d 4h” or “Monday 9:00”."
             : (ms <= 0 || ms > DURATION_MAX) && `It must end within the next ${span(DURATION_MAX)}.` };
     }
-    async function submit() {
+    /** @param {Element} form */
+    async function submit(form) {
         const { end, problem } = readEnd(), createdBy = typed.creator.trim();
         if (problem) {
             return;
         }
         settings.setCreator(createdBy);
-        await attempt(async () => {
-            await save(target, { createdBy, comment: typed.comment.trim(), endsAt: time.iso(end) }, end, then);
-            closeDialog();
-        }, then, (message) => { rejection = message; });
+        await attempt({ key: form, name, form, reject: (message) => { rejection = message; } }, async () => {
+            const edits = { ...typed.end !== first.end && { end: typed.end },
+                ...typed.comment !== first.comment && { comment: typed.comment } };
+            rejected = { key, edits }; // unless it succeeds
+            const notice = await save(target, { createdBy, comment: typed.comment.trim(), endsAt: time.iso(end) }, then);
+            rejected = undefined;
+            if (form.isConnected) { // otherwise another dialog may be open
+                closeDialog();
+            }
+            return notice;
+        }, then);
     }
-    /** @param {keyof typed} name @param {string} label @param {import("./dom.js").Attributes} attributes */
-    const field = (name, label, attributes) => h("div.field", null, h("label", { for: name }, label), h("input", {
-        id: name, value: typed[name], autocomplete: "off", oninput: (event) => { typed[name] = event.target.value; }, ...attributes,
+    /** @param {keyof typed} id @param {string} label @param {Attributes} attributes */
+    const field = (id, label, attributes) => h("div.field", null, h("label", { for: id }, label), h("input", {
+        id, value: typed[id], autocomplete: "off", oninput: (event) => { typed[id] = event.target.value; }, ...attributes,
     }));
     openDialog("Acknowledge " + counted(target.count, "alert"), () => {
         const { end, problem } = readEnd();
-        return h("form.stack.acknowledging", { onsubmit: (event) => { event.preventDefault(); return submit(); } },
+        return h("form.stack.acknowledging", { onsubmit: (event) => { event.preventDefault(); return submit(event.target); } },
             h("p", null, h("b", null, target.name)),
+            replaced.length > 0 && h("div.lines", null, h("p", null, "This replaces:"),
+                replaced.map((ack) => ackLine(ack, `${counted(ack.count, "alert")} acknowledged`)),
+                unlisted(target.count - covered(replaced))),
             h("p.soft", null, "Stops repeats and escalations. New alerts and resolutions are still notified."),
             field("comment", "Comment", { autofocus: isNameKnown }),
             h("div.times", null,
@@ -140,20 +209,14 @@ export function offerAck(target, then) {
                     button(text, () => { typed.end = text; }, { "aria-pressed": typed.end === text })))),
             h("p.hint", { id: "end-note", class: problem ? "error" : "soft" }, problem || `Until ${time.said(end)}, ${time.zoneName()}`),
             viewPeerWarning(),
-            h("p.buttons", null, h("button.primary", { type: "submit" }, "Acknowledge"), h("span.error", { role: "alert" }, rejection)));
+            h("p.buttons", null, h("button.primary", { type: "submit" }, "Acknowledge"), h("span.error", { role: "alert" }, rejection)),
+            rejection && h("p.soft", null, "If you close this form and open it again, it keeps what you have typed."));
     });
 }
 
 /** The button that acknowledges at one click; the form opens only if the name is not known.
- * @param {() => Target} target @param {Then} then @param {import("./dom.js").Attributes} [attributes] */
-export const ackButton = (target, then, attributes) => action(`Acknowledge ${span(DURATION)}`, (event) => {
-    const createdBy = settings.creator(), end = time.now() + DURATION;
-    if (event.detail > 1) { // the first click has moved another card under the pointer
-        return undefined;
-    }
-    if (hitsMoved(event)) {
-        return showNotice("The list had just moved, so nothing was acknowledged.");
-    }
-    return createdBy ? attempt(() => save(target(), { createdBy, comment: "", endsAt: time.iso(end) }, end, then), then)
-        : offerAck(target(), then);
-}, { title: "Stop repeats and escalations", ...attributes });
+ * @param {() => Target} makeTarget @param {Then} then @param {Attributes} [attributes] */
+export const ackButton = (makeTarget, then, attributes) => action(`Acknowledge ${span(DURATION)}`, aimed("acknowledged", () => {
+    const target = makeTarget(), terms = { createdBy: settings.creator(), comment: "", endsAt: time.iso(time.now() + DURATION) };
+    return terms.createdBy ? attempt(target, () => save(target, terms, then), then) : offerAck(target, then);
+}), { title: "Stop repeats and escalations", ...attributes });

@@ -42,6 +42,11 @@ export class Remote {
         return this.#running !== undefined;
     }
 
+    /** The value, unless the last request was rejected. After an invalid filter, `value` is that of the former filter. */
+    get accepted() {
+        return this.problem ? undefined : this.value;
+    }
+
     load() {
         this.#isWanted = true;
         return this.#running ??= this.#run().finally(() => { this.#running = undefined; });

@@ -2,7 +2,7 @@
 // One alert, firing or resolved: its state from the alert store, and its episodes and events from the history.
 // Either may be missing.
 import { mayRespond, teamOfAlert } from "./access.js";
-import { ackButton, ackLine, offerAck, rowsTarget, viewPeerWarning } from "./acks.js";
+import { ackButton, changeTarget, offerAck, rowAckLine, rowsTarget, viewPeerWarning } from "./acks.js";
 import { summaryOf, values } from "./alert_words.js";
 import { answerPanel, answerVerdict } from "./answers.js";
 import * as api from "./api.js";
@@ -59,7 +59,7 @@ export class AlertPage {
             verdict(isSuppressed ? "held" : ack ? "acknowledged" : severity,
                 ["Firing for ", time.since(since), isSuppressed && ", suppressed"],
                 ["Since ", time.at(since), "."]),
-            ack && [ackLine(ack, () => this.load(), { fingerprint: this.fingerprint }), viewPeerWarning()]);
+            ack && [rowAckLine(card.lead, () => this.load()), viewPeerWarning()]);
     }
 
     /** @param {HistoryEvent | undefined} episode the latest */
@@ -95,8 +95,8 @@ export class AlertPage {
         const reload = () => this.load(), matchers = alertMatchers(labels);
         return h("p.actions", null,
             card && mayRespond() && [!card.lead.ack && ackButton(() => rowsTarget(card, [card.lead]), reload, { "data-key": "a" }),
-                action(card.lead.ack ? "Change…" : "Comment…", () => offerAck(rowsTarget(card, [card.lead]), reload),
-                    { "data-key": "A" })],
+                action(card.lead.ack ? "Change…" : "Comment…",
+                    () => offerAck(card.lead.ack ? changeTarget(card) : rowsTarget(card, [card.lead]), reload), { "data-key": "A" })],
             teamOfAlert(labels) && action("Silence", () => offerSilence({ matchers, comment: title }, reload), { "data-key": "s" }),
             labels.alertname && h("a", { href: historyLink({ matchers: matchers.filter((m) => m.name === "alertname"), from: "7d" }) },
                 "Similar alerts"),

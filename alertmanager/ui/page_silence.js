@@ -9,8 +9,8 @@ import { fromApi } from "./matchers.js";
 import { NO_END, NO_START, PeerCheck } from "./overlay.js";
 import { effect, nextStep, SHAPES } from "./page_silences.js";
 import { empty, facts, linked, panel, verdict } from "./pieces.js";
-import { draftLike, silenceActions } from "./silence_actions.js";
-import { affectedList, SilenceForm } from "./silence_form.js";
+import { announcement, draftLike, silenceActions } from "./silence_actions.js";
+import { affectedList, draftOf, SilenceForm } from "./silence_form.js";
 import * as time from "./time.js";
 import { figure } from "./words.js";
 
@@ -41,7 +41,8 @@ export class SilencePage {
     }
 
     view() {
-        const s = this.silence.value, affected = this.affected.value, matchers = s?.matchers.map(fromApi) ?? [];
+        const s = this.silence.value, affected = this.affected.accepted, matchers = s?.matchers.map(fromApi) ?? [];
+        const heading = s?.status.state === "active" ? "Affected alerts" : "Alerts that match now";
         return h("div.stack", null,
             h("div.title", null, h("h1", null, "Silence"), s && h("p.actions", null, silenceActions(s, () => this.load()))),
             !s ? unknown(this.silence.problem) : [
@@ -57,12 +58,12 @@ export class SilencePage {
                         ["Starts", moment(s.startsAt)],
                         ["Ends", moment(s.endsAt)],
                         ["Updated", !s.overlay && time.at(Date.parse(s.updatedAt))],
-                        ["Created by", !s.overlay && s.createdBy],
+                        ["Saved by", !s.overlay && s.createdBy],
                         ["Authenticated user", s.user],
                         ["Annotations", s.annotations &&
                             Object.entries(s.annotations).map((pair) => h("p", null, linked(pair.join(": "))))],
                         ["ID", h("code", null, s.id)]])),
-                    affected && panel(`Affected alerts: ${figure(affected.shown)}`, affected.shown
+                    affected && panel(`${heading}: ${figure(affected.shown)}`, affected.shown
                         ? [affectedList(affected),
                             h("p.actions", null, h("a", { href: alertsLink({ ...ANY_STATE, matchers }) }, "Show them"))]
                         : h("p.soft", null, "No alert matches now.")))]);
@@ -82,8 +83,9 @@ export class SilenceFormPage {
                 return null;
             }
             const draft = !s ? { matchers: filterOf(params).matchers, comment: params.get("comment") }
-                : s.status.state === "expired" ? draftLike(s) : { ...s, matchers: s.matchers.map(fromApi) };
-            return new SilenceForm(draft, (saved) => { window.location.hash = silenceLink(saved); });
+                : s.status.state === "expired" ? await draftLike(s) : draftOf(s);
+            return new SilenceForm(draft, (saved, isShown) =>
+                (isShown ? window.location.assign(silenceLink(saved.id)) : announcement(saved)));
         });
     }
 

@@ -43,7 +43,7 @@ export class SilencesPage {
     title = "Silences";
     /** @type {Filter} */ filter;
     /** @type {SilenceState} */ state;
-    /** @type {Set<string>} */ chosen = new Set(); // for expiring them together
+    /** @type {Map<string, Silence>} */ chosen = new Map(); // for expiring them together
     peers = new PeerCheck();
     list = new LongList(() => this.load());
     /** @type {Remote<Awaited<ReturnType<typeof api.silences>>>} */
@@ -82,7 +82,7 @@ export class SilencesPage {
         return h("article.card.silence", { key: s.id, "data-id": s.id }, h("div.head", null,
             !canExpire(s) ? shape(SHAPES[s.status.state], s.status.state) : h("input", {
                 type: "checkbox", checked: this.chosen.has(s.id), "aria-label": "Select " + s.comment,
-                onchange: () => this.chosen.delete(s.id) || this.chosen.add(s.id),
+                onchange: () => this.chosen.delete(s.id) || this.chosen.set(s.id, s),
             }),
             h("h2", null, h("a.opener", { href: silenceLink(s.id) }, s.comment.trim() || "Without a comment", author(s) &&
                 h("span.soft", null, " · " + author(s)))),
@@ -96,22 +96,22 @@ export class SilencesPage {
     }
 
     view() {
-        const { value: found, problem } = this.silences, { chosen } = this;
+        const { accepted: found, problem } = this.silences, { chosen } = this;
         const isFiltered = this.filter.matchers.length + this.filter.words.length > 0;
-        const ids = found?.items.filter(canExpire).map((s) => s.id) ?? [];
+        const expirable = found?.items.filter(canExpire) ?? [];
         return [h("h1.spoken", null, "Silences"),
-            h("div.totals", null, STATES.map((state) => total({
-                kind: SHAPES[state], name: state, count: found?.[state] ?? 0, isChosen: state === this.state, choose: () =>
+            found && h("div.totals", null, STATES.map((state) => total({
+                kind: SHAPES[state], name: state, count: found[state], isChosen: state === this.state, choose: () =>
                     this.change(this.filter, state),
             }))),
             h("div.bar", null, this.box.view(), h("div.title", null,
                 error(problem) || h("p.soft", { role: "status" }, found && counted(found.total, "silence")),
                 h("p.actions", null,
                     chosen.size > 0 && action(`Expire ${chosen.size} selected`, () =>
-                        offerExpiry([...chosen], () => this.change(this.filter, this.state, false))),
-                    ids.length > 0 && action(chosen.size ? "Select none" : ids.length === found?.total ? "Select all"
-                        : `Select these ${ids.length}`,
-                        () => { this.chosen = new Set(chosen.size ? [] : ids); }))), this.peers.view()),
+                        offerExpiry([...chosen.values()], () => this.change(this.filter, this.state, false))),
+                    expirable.length > 0 && action(chosen.size ? "Select none" : expirable.length === found?.total ? "Select all"
+                        : `Select these ${expirable.length}`,
+                        () => { this.chosen = new Map(chosen.size ? [] : expirable.map((s) => [s.id, s])); }))), this.peers.view()),
             found && (found.total ? this.list.view(found, (s) => this.viewCard(s))
                 : empty(SHAPES[this.state], isFiltered ? `No ${this.state} silence matches` : `No ${this.state} silences`))];
     }

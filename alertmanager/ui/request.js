@@ -5,9 +5,11 @@ const BASE = location.origin + new URL("../../api/v2/", import.meta.url).pathnam
 const TIMEOUT_MS = 30000;
 
 export class Failure extends Error {
-    /** @param {"unreachable" | "login" | "forbidden" | "rejected"} kind @param {string} message for people */
-    constructor(kind, message) {
+    /** @param {"unreachable" | "login" | "forbidden" | "rejected"} kind @param {string} message for people
+     * @param {any} [body] of the response */
+    constructor(kind, message, body) {
         super(message);
+        this.body = body;
         this.kind = kind;
     }
 }
@@ -46,7 +48,7 @@ export async function request(method, path, body) {
     }
     if (!ok) {
         const reason = typeof said === "string" ? said : said?.error || said?.message;
-        throw new Failure(status > 501 ? "unreachable" : "rejected", reason || `${status} ${statusText}`);
+        throw new Failure(status > 501 ? "unreachable" : "rejected", reason || `${status} ${statusText}`, said);
     }
     return said;
 }

@@ -4,71 +4,134 @@ import { mayChange } from "./access.js";
 import * as api from "./api.js";
 import { attempt } from "./attempt.js";
 import { h } from "./dom.js";
-import { closeDialog, confirm, copy, openDialog, showNotice } from "./frame.js";
+import { closeDialog, confirm, copy, openDialog } from "./frame.js";
 import { absolute, silenceLink } from "./links.js";
-import { fromApi } from "./matchers.js";
-import { action, button } from "./pieces.js";
-import { SilenceForm } from "./silence_form.js";
+import { fromApi, printMatchers } from "./matchers.js";
+import { action, button, error } from "./pieces.js";
+import * as settings from "./settings.js";
+import { changesOf, SilenceForm } from "./silence_form.js";
 import * as time from "./time.js";
-import { counted, DAY, HOUR, MINUTE, span } from "./words.js";
+import { counted, DAY, figure, HOUR, MINUTE, span } from "./words.js";
 
 /** @import { Silence } from "./api.js" */
 /** @import { Then } from "./attempt.js" */
-/** @import { Draft } from "./silence_form.js" */
+/** @import { Draft, Saved } from "./silence_form.js" */
 
 const EXTENSIONS = [HOUR, 4 * HOUR, DAY, 7 * DAY];
+const NAMED_MAX = 5; // silences in the question before they are expired
+const HISTORY_EVENTS_MAX = 1000;
 
 /** @param {string[]} ids @param {Then} then */
-const expireNow = (ids, then) => attempt(async () => {
-    for (const id of ids) {
-        await api.expireSilence(id);
+const expireNow = (ids, then) => attempt({ key: ids.join() }, async () => {
+    for (const [done, id] of ids.entries()) {
+        await api.expireSilence(id).catch((problem) => {
+            problem.message = (done > 0 ? `${figure(done)} of ${counted(ids.length, "silence")} expired. ` : "") + problem.message;
+            throw problem;
+        });
     }
-    showNotice(counted(ids.length, "silence") + " expired");
+    return counted(ids.length, "silence") + " expired";
 }, then);
 
-/** @param {string} id @param {number} end @param {Then} then */
-function announce(id, end, then) {
-    showNotice(`Silenced until ${time.said(end)}`, h("a.action", { href: silenceLink(id) }, "View"),
-        action("Copy link", () => copy(absolute(silenceLink(id)), "Link")),
-        action("Undo", () => expireNow([id], then), { "data-key": "u" }));
-}
+/** The notice about a silence that was saved. @param {Saved} saved */
+export const announcement = ({ id, start, end }) => [
+    start > time.now() ? `Silence scheduled from ${time.said(start)} to ${time.said(end)}` : `Silenced until ${time.said(end)}`,
+    h("a.action", { href: silenceLink(id) }, "View"), action("Copy link", () => copy(absolute(silenceLink(id)), "Link"))];
 
 /** @param {Draft} draft @param {Then} then */
 export function offerSilence(draft, then) {
-    const form = new SilenceForm(draft, (id, end) => {
-        closeDialog();
-        announce(id, end, then);
+    const form = new SilenceForm(draft, (saved, isShown) => {
+        if (isShown) { // otherwise another dialog may be open
+            closeDialog();
+        }
         then();
+        return [announcement(saved), action("Undo", () => expireNow([saved.id], then), { "data-key": "u" })];
     });
     openDialog("New silence", () => form.view());
     form.load();
 }
 
-/** A new one like it, for as long. @param {Silence} s @returns {Draft} */
-export function draftLike(s) {
-    const lasted = Math.round((Date.parse(s.endsAt) - Date.parse(s.startsAt)) / MINUTE) * MINUTE;
-    return { matchers: s.matchers.map(fromApi), comment: s.comment, annotations: s.annotations, end: lasted ? span(lasted)
-        : undefined };
+/** The times that an expired silence was saved with, or undefined if they are not known. Expiring a silence by hand overwrites
+ * them, so that only the history has them. @param {Silence} s */
+async function plannedTimes(s) {
+    if (Date.parse(s.endsAt) > Date.parse(s.updatedAt)) {
+        return s;
+    }
+    // In the history's filter, `receiver` is no label.
+    const matchers = s.matchers.map(fromApi).filter((m) => m.op === "=" && m.value && m.name !== "receiver");
+    const page = await api.history({ matchers, kind: "silence" }, { to: Date.parse(s.updatedAt) + 1 }, HISTORY_EVENTS_MAX)
+        .catch(() => null);
+    return page?.events.find((e) => e.id === s.id && e.outcome === "saved");
 }
 
-/** @param {string[]} ids @param {Then} then */
-export const offerExpiry = (ids, then) => confirm(ids.length > 1 ? `Expire ${counted(ids.length, "silence")}` : "Expire silence",
-    "Matching alerts will be notified unless something else suppresses them.", () => expireNow(ids, then));
+/** A new silence like an expired one. It has the same times if they are still to come, and otherwise lasts as long from now on.
+ * @param {Silence} s @returns {Promise<Draft>} */
+export async function draftLike(s) {
+    const like = { matchers: s.matchers.map(fromApi), comment: s.comment, annotations: s.annotations };
+    const { startsAt, endsAt } = await plannedTimes(s) ?? {};
+    if (!startsAt || !endsAt) {
+        const hadBegun = s.startsAt !== s.endsAt;
+        return { ...like, start: hadBegun ? undefined : "",
+            caveat: "This silence was expired early, and its planned times are not known." };
+    }
+    const lasted = Math.round((Date.parse(endsAt) - Date.parse(startsAt)) / MINUTE) * MINUTE;
+    return Date.parse(startsAt) > time.now() ? { ...like, startsAt, endsAt } : { ...like, end: lasted ? span(lasted) : undefined };
+}
 
 /** @param {Silence} s @param {Then} then */
-function offerExtension(s, then) {
-    const end = Date.parse(s.endsAt);
-    const extend = (/** @type {number} */ ms) => attempt(async () => {
-        closeDialog();
-        await api.saveSilence({ ...s, endsAt: time.iso(end + ms) });
-        showNotice("Extended until " + time.said(end + ms));
+const offerRecreation = (s, then) => attempt({ key: s.id }, async () => {
+    const draft = await draftLike(s);
+    return document.querySelector("dialog[open]") ? "Another dialog is open, so press Recreate again." : offerSilence(draft, then);
+});
+
+/** @param {Silence} s */
+const nameOf = (s) => [h("code", null, printMatchers(s.matchers.map(fromApi))), " ", s.comment];
+
+/** @param {Silence[]} silences @param {Then} then */
+export const offerExpiry = (silences, then) =>
+    confirm(silences.length > 1 ? `Expire ${counted(silences.length, "silence")}` : "Expire silence",
+        ["Matching alerts will be notified unless something else suppresses them.",
+            silences.slice(0, NAMED_MAX).map((s) => h("span.named", null, nameOf(s))),
+            silences.length > NAMED_MAX && h("span.named", null, `and ${figure(silences.length - NAMED_MAX)} more`)],
+        () => expireNow(silences.map((s) => s.id), then));
+
+/** @param {Silence} shown @param {Then} then */
+function offerExtension(shown, then) {
+    let s = shown, creator = settings.creator(), rejection = "";
+    const isNameKnown = creator !== "";
+    /** @param {HTMLFormElement} form @param {number} ms */
+    const extend = (form, ms) => attempt({ key: form, form, reject: (message) => { rejection = message; } }, async () => {
+        const end = Date.parse(s.endsAt) + ms, createdBy = creator.trim();
+        settings.setCreator(createdBy);
+        await api.saveSilence({ ...s, createdBy, endsAt: time.iso(end) }, s.updatedAt).catch((problem) => {
+            const current = problem.body?.silence;
+            if (current) {
+                problem.message = changesOf(s, current);
+                s = current;
+            }
+            throw problem;
+        });
+        if (form.isConnected) { // otherwise another dialog may be open
+            closeDialog();
+        }
+        return "Extended until " + time.said(end);
     }, then);
-    openDialog("Extend silence", () => [h("p", null, "It expires ", time.at(end), ". Add:"),
-        h("p.buttons", null, EXTENSIONS.map((ms) => button(span(ms), () => extend(ms), { autofocus: true })))]);
+    /** @param {MouseEvent} event @param {number} ms */
+    function onClick(event, ms) {
+        const { form } = /** @type {HTMLButtonElement} */ (event.target);
+        return event.detail <= 1 && form?.reportValidity() && extend(form, ms);
+    }
+    openDialog("Extend silence", () => h("form.stack", { onsubmit: (event) => event.preventDefault() },
+        h("p", null, nameOf(s)),
+        !isNameKnown && h("label.field", null, h("span", null, "Your name"), h("input", {
+            id: "creator", value: creator, autocomplete: "name", autofocus: true, required: true, pattern: ".*\\S.*",
+            oninput: (event) => { creator = event.target.value; } })),
+        s.status.state !== "expired" && [h("p", null, "It expires ", time.at(Date.parse(s.endsAt)), ". Add:"),
+            h("p.buttons", null, EXTENSIONS.map((ms) => button(span(ms), (event) => onClick(event, ms), { autofocus: true })))],
+        error(rejection)));
 }
 
 /** @param {Silence} s @param {Then} then */
 export const silenceActions = (s, then) => !s.overlay && mayChange(s.matchers.map(fromApi)) && (s.status.state === "expired"
-    ? action("Recreate", () => offerSilence(draftLike(s), then))
+    ? action("Recreate", () => offerRecreation(s, then))
     : [action("Extend", () => offerExtension(s, then)), h("a", { href: silenceLink(s.id) + "/edit" }, "Edit"),
-        action("Expire", () => offerExpiry([s.id], then), { "data-key": "x" })]);
+        action("Expire", () => offerExpiry([s], then), { "data-key": "x" })]);

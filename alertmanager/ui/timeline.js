@@ -72,7 +72,7 @@ const WORDINGS = {
         details: [until(e)], note: e.comment && linked(e.comment) }),
     silence: (e) => ({ mark: "held", note: e.comment && linked(e.comment),
         title: e.outcome === "expired" ? ["Silence expired", e.user && " by " + e.user] : ["Silence saved ", by(e)],
-        details: e.outcome === "expired" ? [e.createdBy && "created by " + e.createdBy] : [until(e)] }),
+        details: e.outcome === "expired" ? [e.createdBy && "last saved by " + e.createdBy] : [until(e)] }),
     gap: (e) => ({ mark: "warning", title: "Gap in the history", note: e.cause,
         details: [`${e.peer} ${e.lost ? "lost " + counted(e.lost, "event") : "may have lost events"}`,
             e.since && ["since ", time.at(moment(e.since))]] }),

@@ -113,7 +113,7 @@ class WebUi(Roles):
         page.wait_text('Your silences must have team="db"')
         self.assertEqual(page.evaluate("[creator.value, creator.readOnly]"), ["bob", True])
         page.click("Create silence")
-        page.wait_text("Created by")
+        page.wait_text("Saved by")
         created = self.stored(page.evaluate("location.hash").rpartition("/")[2])
         self.assertEqual((created["createdBy"], [(m["name"], m["value"]) for m in created["matchers"]]),
                          ("bob", [("team", "db")]))

@@ -227,7 +227,7 @@ class UiOnCall(OnCall):
         page.fill("#creator", "ann")
         page.fill("#comment", "maintenance")
         page.click("Create silence")
-        page.wait("/Created by\\s+ann\\s+Authenticated user\\s+me/.test(document.querySelector('dl').innerText)")
+        page.wait("/Saved by\\s+ann\\s+Authenticated user\\s+me/.test(document.querySelector('dl').innerText)")
         page.click("Alerts", "nav")
         page.click("Acknowledge 1 h")
         page.wait_text("Acknowledged by ann (me)")
