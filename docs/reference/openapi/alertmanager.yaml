@@ -80,15 +80,7 @@ paths:
       operationId: postSilences
       summary: Create or update a silence
       description: An update that cannot be made in place, such as one of the matchers, expires the silence and returns a new ID.
-      parameters:
-        - name: ifUpdatedAt
-          in: query
-          description: The updatedAt of the silence as you read it. If it has changed since, or has expired, the status is 409 (Tocsin only).
-          schema: {type: string, format: date-time}
-        - name: idempotencyKey
-          in: query
-          description: A random text. If your request with this key has already created a silence, the status is 409 (Tocsin only).
-          schema: {type: string}
+      parameters: [{$ref: '#/components/parameters/ifUpdatedAt'}, {$ref: '#/components/parameters/idempotencyKey'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/PostableSilence'}}}}
       responses:
         '200': {description: 'The silence is on disk, or lifts an earlier one and is written when the disk is back.', content: {application/json: {schema: {$ref: '#/components/schemas/SilenceCreated'}}}}
@@ -133,8 +125,7 @@ paths:
       operationId: postAcknowledgements
       summary: Acknowledge alerts (Tocsin only)
       description: Stops repeat notifications and escalations until a flush sees the alert resolved, or the acknowledgement expires.
-      parameters:
-        - {name: replace, in: query, description: 'If false, alerts that are acknowledged already are skipped.', schema: {type: boolean, default: true}}
+      parameters: [{$ref: '#/components/parameters/replace'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/PostableAcknowledgement'}}}}
       responses:
         '200':
@@ -435,6 +426,17 @@ components:
     id: {name: id, in: path, required: true, description: ID from the response that created it., schema: {type: string}}
     path: {name: path, in: path, required: true, description: Rest of the path., schema: {type: string}}
     fingerprint: {name: fingerprint, in: query, description: Selects one alert by its fingerprint., schema: {type: string}}
+    ifUpdatedAt:
+      name: ifUpdatedAt
+      in: query
+      description: The updatedAt of the silence as you read it. If it has changed since, or has expired, the status is 409 (Tocsin only).
+      schema: {type: string, format: date-time}
+    idempotencyKey:
+      name: idempotencyKey
+      in: query
+      description: A random text. If your request with this key has already created a silence, the status is 409 (Tocsin only).
+      schema: {type: string}
+    replace: {name: replace, in: query, description: 'If false, alerts that are acknowledged already are skipped.', schema: {type: boolean, default: true}}
     createdBy: {name: createdBy, in: query, description: Who undoes it., schema: {type: string}}
     from:
       name: from

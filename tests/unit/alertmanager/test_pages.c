@@ -214,7 +214,7 @@ static void an_alert_that_was_hidden_is_not_acknowledged(void **state)
     const char *target = acknowledge_target(&w);
     fake_env_advance(&w.fake, DUR_SECONDS(6));
     check_answer(&w, "POST", target, "{\"createdBy\":\"ann\"}", 409,
-                 "\"the group has changed; check its alerts and acknowledge again\"\n");
+                 "\"the group has changed; check its alerts and try again\"\n");
     assert_int_equal(number(ask(&w, "alerts"), "acknowledged"), 0);
     api_world_stop(&w);
 }
