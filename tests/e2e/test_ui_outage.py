@@ -90,6 +90,11 @@ class Outage(PageTest):
         self.silence_first_card("and no severity")
         self.check_silenced([], [firing("A", "critical")])
 
+    def test_a_silence_of_a_group_without_its_label_spares_the_other_groups(self):
+        self.start([alert("A", 3600, severity="warning")])
+        self.silence_first_card("It covers 1 alert now.")
+        self.check_silenced([], [firing("A", "warning")])
+
     def test_a_silence_by_name_spares_other_places(self):
         self.start([firing("A", "warning", namespace) for namespace in "ab"], BY_NAME)
         self.silence_first_card("It covers 2 alerts now.")
