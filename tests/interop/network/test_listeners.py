@@ -130,7 +130,7 @@ class Ipv6OnlyPods(unittest.TestCase):
     def pod(self, world, number, program, flags):
         """The program starts when its interface is there."""
         folder = os.path.join(world.folder, f"data{number}")
-        argv = [program, f"--storage.path={folder}", f"--config.file={world.write('am.yml', CONFIG)}", *flags,
+        argv = [program, f"--storage.path={folder}", "--config.file=" + world.write(f"am-{number}.yml", CONFIG), *flags,
                 *(f"--cluster.peer=am-{i}.am-headless:9094" for i in range(3)), "--cluster.probe-interval=1s"]
         script = (f"ip link set lo up && touch {folder}.new && "
                   f"until ip link show pod{number} >/dev/null 2>&1; do sleep 0.05; done && "
