@@ -109,6 +109,32 @@ void alerting_put_selector(const struct alerting_rule *r, const struct rule_aler
     buf_put_c(out, '}');
 }
 
+static const struct yaml_str_pair *find_label(const struct rule *r, str name)
+{
+    for (size_t i = 0; i < r->labels.count; i++) {
+        if (str_eq(r->labels.items[i].key, name))
+            return &r->labels.items[i];
+    }
+    return NULL;
+}
+
+bool alerting_selector_may_find(const struct alerting_rule *r, const struct alerting_rule *other)
+{
+    const struct rule *a = &r->rule, *b = &other->rule;
+    if (!str_eq(a->conf->name, b->conf->name) || !str_eq(a->group->tenant, b->group->tenant))
+        return false;
+    if (!a->shared->no_alertgroup_label && !str_eq(a->group->name, b->group->name))
+        return false;
+    for (size_t i = 0; i < a->labels.count; i++) {
+        const struct yaml_str_pair *own = &a->labels.items[i], *theirs = find_label(b, own->key);
+        bool may_be_equal =
+            theirs && (rule_text_is_template(theirs->value) || str_eq(theirs->value, own->value));
+        if (can_select_by(a, own) && !may_be_equal)
+            return false;
+    }
+    return true;
+}
+
 // Writes the restore query in PromQL. last_over_time alone ignores stale markers, so a new alert
 // would get the activeAt of an earlier one that has resolved.
 //

@@ -22,17 +22,22 @@ def series(name, value, first=2 * HOUR, last=-20 * MINUTE, **labels):
 
 SERIES = [series("steady", 95), series("ratio", 0.9999499), series("bytes", 6e9), series("clock", lambda ago: 10000 - ago),
           series("ALERTS", 1, 40 * MINUTE, 30 * MINUTE, alertname="Past", alertgroup="slow", alertstate="firing"),
+          series("ALERTS", 1, 40 * MINUTE, 30 * MINUTE, alertname="Namesake", alertgroup="slow", alertstate="firing", a="b"),
           *(series("heat", lambda ago: 60 if ago < 5 * MINUTE else 20, host=f"hot-{i}") for i in range(30)),
           *(series("heat", lambda ago: 99 if 20 * MINUTE < ago < 30 * MINUTE else 20, host=f"well-{i}") for i in range(12))]
-FAST = {"Firing": "steady > 90", "Quiet": "steady > 99", "Misspelt": "staedy > 90", "NoSuchJob": 'rate(steady{job="x"}[5m]) > 1',
-        "Ratio": "ratio < 0.99995", "Bytes": "bytes > 5e9", "Clock": "clock < 0", "Hot": "heat > 50"}
+FAST = {"Firing": "steady > 90", "Quiet": "steady > 99 unless on () maintenance",
+        "Misspelt": "staedy > 90", "NoSuchJob": 'rate(steady{job="x"}[5m]) > 1',
+        "Ratio": "ratio < 0.99995", "Bytes": "bytes > 5e9", "Clock": "clock < 0", "Hot": "heat > 50",
+        "Share": "rate(erors[5m]) / rate(steady[5m]) > 1"}
 
 
 def rules(interval="1s"):
     return json.dumps({"groups": [
         {"name": "fast", "interval": interval, "rules": [{"alert": name, "expr": expr} for name, expr in FAST.items()] + [
             {"alert": "Patient", "expr": "steady > 90", "for": "3h"}]},
-        {"name": "slow", "interval": "30s", "rules": [{"alert": "Past", "expr": "steady > 99"}]}]})
+        {"name": "slow", "interval": "30s", "rules": [
+            {"alert": "Past", "expr": "steady > 99"},
+            {"alert": "Namesake", "expr": "steady > 200"}, {"alert": "Namesake", "expr": "steady > 99", "labels": {"a": "b"}}]}]})
 
 
 class Pages(PageTest):
@@ -87,8 +92,8 @@ class EitherServer:
     def test_rules_that_match_no_series(self):
         self.alert("Patient")
         self.go("groups?state=nomatch")
-        self.page.wait_text("2 rules in 1 group")
-        self.assertEqual(self.texts(".rule b"), ["Misspelt", "NoSuchJob"])
+        self.page.wait_text("3 rules in 1 group")
+        self.assertEqual(self.texts(".rule b"), ["Misspelt", "NoSuchJob", "Share"])
         self.check_looks("nomatch")
         self.go_to_rule("Misspelt")
         self.page.wait_text("The expression matches no series")
@@ -111,6 +116,11 @@ class EitherServer:
         self.page.click("6h")
         self.page.wait_text("in steps of 1 min")
         self.assertEqual(len(self.periods("firing")), 1)
+
+    def test_the_periods_of_a_namesake_are_not_painted(self):
+        self.go_to_rule("Namesake")
+        self.assertEqual(self.periods("firing"), [])
+        self.page.wait_text("a rule of the same name")
 
     def test_thresholds_and_values_keep_their_digits(self):
         self.go_to_rule("Ratio")
@@ -150,11 +160,11 @@ class EitherServer:
         wait_for("the last rule to fail", lambda: self.rule("Patient")["health"] == "err")
         with self.subTest("rules with alerts are unhealthy too"):
             self.go("groups?state=unhealthy&search=fast")
-            self.wait_total("unhealthy", 9)
+            self.wait_total("unhealthy", len(FAST) + 1)
             self.wait_total("firing", 4)
-            self.assertEqual(len(self.texts(".rule")), 9)
+            self.assertEqual(len(self.texts(".rule")), len(FAST) + 1)
             groups = self.vmalert.get("/api/v1/rules?state=unhealthy&rule_group[]=fast").json()["data"]["groups"]
-            self.assertEqual(len(groups[0]["rules"]), 9)
+            self.assertEqual(len(groups[0]["rules"]), len(FAST) + 1)
         with self.subTest("Groups has a banner"):
             self.page.wait_text("Evaluation fails for", ".verdict")
             self.check_looks("unhealthy")

@@ -425,6 +425,19 @@ static struct query_request range_request(const struct group_conf *conf, dur_ns 
     return request;
 }
 
+// The series ALERTS has no rule's ID, so the periods of a namesake would be taken for this rule's.
+static bool shares_alerts_series(const struct vmalert *v, const struct alerting_rule *r)
+{
+    for (size_t i = 0; i < v->group_count; i++) {
+        for (size_t k = 0; k < v->groups[i]->rule_count; k++) {
+            const struct alerting_rule *other = v->groups[i]->rules[k].alerting;
+            if (other && other != r && alerting_selector_may_find(r, other))
+                return true;
+        }
+    }
+    return false;
+}
+
 static void start_periods(struct graph *g, const struct subject *s)
 {
     g->periods.start = g->request.start;
@@ -432,7 +445,8 @@ static void start_periods(struct graph *g, const struct subject *s)
     g->periods.step = g->request.step;
     if (!s->alerting)
         return;
-    g->periods_query = web_periods_query(&g->periods, s->alerting, s->alert, g->x->mem);
+    if (!shares_alerts_series(g->v, s->alerting))
+        g->periods_query = web_periods_query(&g->periods, s->alerting, s->alert, g->x->mem);
     map_each (const struct rule_alert, a, &s->alerting->alerts) {
         if (!s->alert || a == s->alert)
             web_periods_add_alert(&g->periods, s->alerting, a);

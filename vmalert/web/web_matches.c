@@ -13,38 +13,69 @@ struct matches { // allocated in the exchange's arena
     struct timer timeout;
 };
 
-struct selectors {
-    struct buf *out;
-    size_t last; // where the text for the latest selector begins
-};
+static bool put_need(struct buf *out, const struct mql_expr *e);
 
-// Appends "unless …" for each selector. A selector is visited just before its window or offset.
-static void put_selector(void *owner, const struct mql_expr *e, UNUSED const struct mql_modifier *m)
+// Like put_need, for operands of which all are needed, or with `is_one_enough` any one.
+static bool put_needs(struct buf *out, struct mql_expr *const *operands, size_t count,
+                      bool is_one_enough)
 {
-    struct selectors *s = owner;
-    bool is_rollup = e && e->kind == MQL_ROLLUP && e->rollup.expr->kind == MQL_SELECTOR;
-    if (is_rollup)
-        s->out->n = s->last;
-    else if (!e || e->kind != MQL_SELECTOR)
-        return;
-    s->last = s->out->n;
-    buf_printf(s->out, " unless count(%s(", is_rollup && e->rollup.window ? "last_over_time" : "");
-    buf_put_mql(s->out, e);
-    buf_put(s->out, S("))"));
+    size_t begin = out->n, written = 0;
+    for (size_t i = 0; i < count; i++) {
+        size_t before = out->n;
+        buf_put(out, written == 0 ? S("(") : is_one_enough ? S(" or ") : S(" and "));
+        if (put_need(out, operands[i])) {
+            written++;
+        } else if (is_one_enough) { // as in `x or vector(0)`
+            out->n = begin;
+            return false;
+        } else {
+            out->n = before;
+        }
+    }
+    buf_put(out, written ? S(")") : S(""));
+    return written > 0;
 }
 
-// Extends the query by a series with the rule's ID, which exists if no selector finds a series.
+static bool put_count(struct buf *out, const char *function, const struct mql_expr *selector)
+{
+    buf_printf(out, "count(%s(", function);
+    buf_put_mql(out, selector);
+    buf_put(out, S("))"));
+    return true;
+}
+
+// Writes a query that has a result if the selectors that `e` needs for a result find series. If it
+// needs none, this writes nothing and returns false.
+static bool put_need(struct buf *out, const struct mql_expr *e)
+{
+    if (e->kind == MQL_SELECTOR)
+        return put_count(out, "", e);
+    if (e->kind == MQL_ROLLUP && e->rollup.expr->kind == MQL_SELECTOR)
+        return put_count(out, e->rollup.window ? "last_over_time" : "", e);
+    if (e->kind == MQL_ROLLUP)
+        return put_need(out, e->rollup.expr);
+    if (e->kind == MQL_BINARY) {
+        enum mql_op op = e->binary.op;
+        struct mql_expr *const sides[] = {e->binary.left, e->binary.right};
+        size_t count = op == MQL_OP_UNLESS || op == MQL_OP_IFNOT ? 1 : 2;
+        return put_needs(out, sides, count, op == MQL_OP_OR || op == MQL_OP_DEFAULT);
+    }
+    if (e->kind != MQL_CALL && e->kind != MQL_AGGREGATE)
+        return false;
+    bool is_union = e->call.name.n == 0 || str_eq(e->call.name, S("union"));
+    return !str_starts(e->call.name, S("absent")) &&
+           put_needs(out, e->call.args, e->call.count, is_union);
+}
+
+// Extends the query by a series with the rule's ID, which exists if the rule lacks series.
 static void put_rule(struct buf *out, const struct rule_conf *rule)
 {
     defer(arena_done) struct arena mem = {0};
-    struct err err = ERR_INIT;
-    struct buf text = {.mem = &mem};
-    const struct mql_expr *root = mql_parse(rule->expr, &mem, &err);
-    if (root)
-        mql_visit(root, put_selector, &(struct selectors){&text, 0});
-    if (text.n)
-        buf_printf(out, " or label_replace(vector(1)%.*s, \"rule\", \"%llu\", \"\", \"\")",
-                   STR(buf_str(&text)), (unsigned long long)rule->id);
+    struct buf need = {.mem = &mem};
+    const struct mql_expr *root = mql_parse(rule->expr, &mem, &(struct err)ERR_INIT);
+    if (root && put_need(&need, root))
+        buf_printf(out, " or label_replace(vector(1) unless %.*s, \"rule\", \"%llu\", \"\", \"\")",
+                   STR(buf_str(&need)), (unsigned long long)rule->id);
 }
 
 // Call it before responding, which may free `m`.

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// web_matches.h: GET /api/v1/matches, which finds the rules of a group that match no series.
+// web_matches.h: GET /api/v1/matches, which finds the rules of a group that lack series.
+//
+// A rule lacks series if a selector that it needs finds none, such as either side of `a / b`.
 //
 // A recent VictoriaMetrics reports that with each evaluation. With Prometheus, a misspelt metric
 // looks like a condition that does not hold, so the web UI asks. One query covers the whole group.
