@@ -161,10 +161,11 @@ class InABrowser(unittest.TestCase):
         for query in ("alert not sent", "alert didn't fire", "missing notification", "I didn’t get a page", "no alerts",
                       "alertmanager is not sending notifications", "notification never arrived"):
             self.assertEqual(self.search(page, query)[0], "guides/troubleshooting.md#why-was-i-not-notified", query)
+        marks = "[...document.querySelectorAll('mark')]"
         for query, words in (("create a silence", {"create", "silence"}), ("a", {"a"})):
             self.search(page, query)
-            self.assertEqual(set(page.evaluate("[...document.querySelectorAll('mark')].map((m) => m.innerText.toLowerCase())")), words)
-        self.assertFalse(page.evaluate("[...document.querySelectorAll('mark')].some((m) => /[a-z]$/.test(m.previousSibling?.data ?? ''))"))
+            self.assertEqual(set(page.evaluate(marks + ".map((m) => m.innerText.toLowerCase())")), words)
+        self.assertFalse(page.evaluate(marks + ".some((m) => /[a-z]$/.test(m.previousSibling?.data ?? ''))"))
 
     def test_tables_fit_a_phone_with_large_text(self):
         page = self.open(self.roots[0] + "reference/integrations.md")
@@ -172,7 +173,8 @@ class InABrowser(unittest.TestCase):
         page.call("Page.setFontSizes", {"fontSizes": {"standard": 32}})
         page.look(browser.NARROW)
         page.wait("getComputedStyle(document.body).fontSize === '32px'")
-        self.assertTrue(page.evaluate("[...document.querySelectorAll('td:not(:empty)')].every((c) => c.clientWidth > 300 && c.clientWidth < 375)"))
+        widths = page.evaluate("[...document.querySelectorAll('td:not(:empty)')].map((cell) => cell.clientWidth)")
+        self.assertTrue(300 < min(widths) <= max(widths) < 375)
         self.assertTrue(page.evaluate("[document.querySelector('header')].every((h) => h.scrollHeight <= h.clientHeight)"))
 
     def test_the_search_retries_after_a_failure(self):

@@ -59,7 +59,8 @@ class Typing(PageTest):
         self.go("#/history", "#range-from")
         start = rfc3339(-5000)
         for text, expected in ((start, f"Date.parse('{start}')"), ("30d", "Date.now() - 30 * 864e5")):
-            self.assertLess(self.call("history_range.js", f"Math.abs(m.resolveRange({{from: '{text}', to: ''}}).from - ({expected}))"), 2000)
+            error = self.call("history_range.js", f"m.resolveRange({{from: '{text}', to: ''}}).from - ({expected})")
+            self.assertLess(abs(error), 2000)
 
     def test_a_colon_makes_a_matcher_only_after_a_label(self):
         for text, chips, shown in (("error: connection refused", "", "Refused"), ("env: prod", "env=prod", "Busy")):
