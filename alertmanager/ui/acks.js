@@ -147,7 +147,7 @@ export const unacknowledgeButton = (card, then) =>
 /** Returns the notice. @param {Target} target @param {AckTerms} terms @param {Then} then */
 async function save(target, terms, then) {
     const { id, acknowledged, error } = await target.save(terms), missed = target.count - acknowledged, { key, name, undo } = target;
-    const undone = target.replaced ? "The former acknowledgement applies again" : "Acknowledgement undone";
+    const undone = target.replaced ? "The former comment and end apply again" : "Acknowledgement undone";
     return [`${counted(acknowledged, "alert")} acknowledged until ${time.said(Date.parse(terms.endsAt))}:`, h("b", null, name),
         error ? h("span.error", null, "The others failed: " + error)
             : missed > 0 && h("span", null, `(${figure(missed)} had changed)`),
@@ -193,7 +193,7 @@ export function offerAck(target, then) {
         id, value: typed[id], autocomplete: "off", oninput: (event) => { typed[id] = event.target.value; }, ...attributes,
     }));
     openDialog("Acknowledge " + counted(target.count, "alert"), () => {
-        const { end, problem } = readEnd();
+        const { end, problem } = readEnd(), shortened = replaced.filter((ack) => Date.parse(ack.endsAt) > end);
         return h("form.stack.acknowledging", { onsubmit: (event) => { event.preventDefault(); return submit(event.target); } },
             h("p", null, h("b", null, target.name)),
             replaced.length > 0 && h("div.lines", null, h("p", null, "This replaces:"),
@@ -208,6 +208,7 @@ export function offerAck(target, then) {
                 h("p.buttons", null, ENDS.map((text) =>
                     button(text, () => { typed.end = text; }, { "aria-pressed": typed.end === text })))),
             h("p.hint", { id: "end-note", class: problem ? "error" : "soft" }, problem || `Until ${time.said(end)}, ${time.zoneName()}`),
+            shortened.length > 0 && h("p.warning", null, `This shortens the acknowledgement of ${counted(covered(shortened), "alert")}.`),
             viewPeerWarning(),
             h("p.buttons", null, h("button.primary", { type: "submit" }, "Acknowledge"), h("span.error", { role: "alert" }, rejection)),
             rejection && h("p.soft", null, "If you close this form and open it again, it keeps what you have typed."));

@@ -21,15 +21,23 @@ const EXTENSIONS = [HOUR, 4 * HOUR, DAY, 7 * DAY];
 const NAMED_MAX = 5; // silences in the question before they are expired
 const HISTORY_EVENTS_MAX = 1000;
 
-/** @param {string[]} ids @param {Then} then */
-const expireNow = (ids, then) => attempt({ key: ids.join() }, async () => {
-    for (const [done, id] of ids.entries()) {
-        await api.expireSilence(id).catch((problem) => {
-            problem.message = (done > 0 ? `${figure(done)} of ${counted(ids.length, "silence")} expired. ` : "") + problem.message;
-            throw problem;
-        });
+/** Leaves a silence alone if its end is no longer the one that the person has seen. An edit of its matchers has ended it too.
+ * @param {{ id: string, end: number }[]} seen @param {Then} then */
+const expireNow = (seen, then) => attempt({ key: seen.map(({ id }) => id).join() }, async () => {
+    let done = 0;
+    try {
+        for (const { id, end } of seen) {
+            if (Date.parse((await api.silence(id)).endsAt) === end) {
+                await api.expireSilence(id);
+                done++;
+            }
+        }
+    } catch (problem) {
+        problem.message = (done > 0 ? `${figure(done)} of ${counted(seen.length, "silence")} expired. ` : "") + problem.message;
+        throw problem;
     }
-    return counted(ids.length, "silence") + " expired";
+    return [done > 0 && h("span", null, counted(done, "silence") + " expired"), done < seen.length && h("span.error", null,
+        `Not expired: ${counted(seen.length - done, "silence")} that somebody has changed, replaced or expired meanwhile. Check the list.`)];
 }, then);
 
 /** The notice about a silence that was saved. @param {Saved} saved */
@@ -44,7 +52,7 @@ export function offerSilence(draft, then) {
             closeDialog();
         }
         then();
-        return [announcement(saved), action("Undo", () => expireNow([saved.id], then), { "data-key": "u" })];
+        return [announcement(saved), action("Undo", () => expireNow([saved], then), { "data-key": "u" })];
     });
     openDialog("New silence", () => form.view());
     form.load();
@@ -92,7 +100,7 @@ export const offerExpiry = (silences, then) =>
         ["Matching alerts will be notified unless something else suppresses them.",
             silences.slice(0, NAMED_MAX).map((s) => h("span.named", null, nameOf(s))),
             silences.length > NAMED_MAX && h("span.named", null, `and ${figure(silences.length - NAMED_MAX)} more`)],
-        () => expireNow(silences.map((s) => s.id), then));
+        () => expireNow(silences.map((s) => ({ id: s.id, end: Date.parse(s.endsAt) })), then));
 
 /** @param {Silence} shown @param {Then} then */
 function offerExtension(shown, then) {

@@ -151,7 +151,7 @@ class UiActions(OnCall):
             self.page.wait_text("acknowledged until", ".notices")
             self.assertEqual(self.acks(), before | {host: ("ann", *before[host][1:]) for host in changed})
             self.page.click("Undo", ".notices")
-            self.page.wait_text("applies again", ".notices")
+            self.page.wait_text("apply again", ".notices")
             self.assertEqual(self.acks(), before)
 
     def test_a_form_does_not_replace_an_acknowledgement_that_came_later(self):
@@ -251,6 +251,35 @@ class UiActions(OnCall):
         self.page.click("1 h", "dialog")
         self.page.wait("/Extended until|was replaced/.test(document.body.innerText)")
         self.assertEqual(self.silences(), [])
+
+    def test_expire_spares_a_silence_that_has_changed(self):
+        self.start()
+        for change in ({"endsAt": rfc3339(DAY)}, {"matchers": [{"name": "team", "value": "web", "isRegex": False}]}):
+            silence = self.save_silence()
+            self.go("#/silences")
+            self.page.click("Expire", ".card")
+            changed = self.save_silence(id=silence["id"], startsAt=silence["startsAt"], **change)
+            self.page.click("Confirm", "dialog")
+            self.page.wait_text("Not expired: 1 silence", ".notices")
+            self.assertEqual(self.silences(), [changed])
+            self.expire(changed)
+
+    def test_a_link_to_a_group_without_its_label_silences_no_other_group(self):
+        self.start()
+        self.post("db", 3)
+        self.am.post_alerts([alert("Down", HOUR, starts_in=0, host=host) for host in "ab"])
+        self.go(self.link(None))
+        self.page.click("Silence…")
+        self.page.wait_text("It covers 2 alerts now.", "dialog")
+
+    def test_a_change_says_that_it_shortens_an_acknowledgement(self):
+        self.start()
+        short, *long = self.post("db", 3)
+        self.acknowledge(self.am, short, duration="10m")
+        self.acknowledge(self.am, *long, duration="9h")
+        self.go("#/alerts")
+        self.page.click("Change…")
+        self.page.wait_text("This shortens the acknowledgement of 2 alerts.", "dialog")
 
     def test_creating_again_after_a_lost_response_makes_one_silence(self):
         self.start()

@@ -173,6 +173,9 @@ static void put_card(struct json_writer *w, const struct alerts_view *s, const s
     pages_put_route_matchers(w, c->labels, c->route);
     if (c->route)
         pages_put_absent_labels(w, c->labels, c->route->group_by.items, c->route->group_by.count);
+    else if (s->has_link) // a link names its alerts, and not their group
+        pages_put_absent_labels(w, c->rows[0].alert->labels, c->rows[0].route->group_by.items,
+                                c->rows[0].route->group_by.count);
     else
         pages_put_absent_labels(w, c->labels, s->group_by, s->group_by_count);
     put_texts(w, c, c->first, true);
