@@ -12,20 +12,16 @@ import { counted, DAY, figure, HOUR, MINUTE } from "./words.js";
 const PRESETS = ["1h", "6h", "24h", "7d", "30d"];
 const STEPS = [1000, 5000, 15000, ...[1, 2, 5, 10, 30].map((n) => n * MINUTE), ...[1, 3, 6, 12].map((n) => n * HOUR), DAY];
 const BUCKETS_MAX = 48, BUCKET_MS_MIN = 1000;
+const NOW_MARGIN_MS = 5000; // a range that ends now includes what happens while its request is under way
 const BAR_PX = 72, BAR_PX_MIN = 3;
 const NIGHT_BEGINS = -2 * HOUR, NIGHT_ENDS = 8 * HOUR; // from midnight
 
-/** A range that ends now reaches to the end of its last bucket, so that its bars keep their width.
- * @param {RangeText} text @returns {Range & { buckets: number }} */
+/** @param {RangeText} text @returns {Range & { buckets: number }} */
 export function resolveRange(text) {
-    const now = time.now(), to = time.readPast(text.to) || now, start = time.readPast(text.from);
-    const from = start < to ? start : to - DAY;
-    const step = STEPS.find((ms) => ms * BUCKETS_MAX >= to - from) ?? Math.ceil((to - from) / BUCKETS_MAX);
-    if (text.to) {
-        return { from, to, buckets: Math.ceil((to - from) / step) };
-    }
-    const buckets = Math.floor((to - from) / step) + 1;
-    return { from, to: from + buckets * step, buckets };
+    const closedAt = time.readPast(text.to), start = time.readPast(text.from), to = closedAt || time.now();
+    const from = start < to ? start : to - DAY, length = Math.max(Math.round((to - from) / 1000) * 1000, 1);
+    const step = STEPS.find((ms) => ms * BUCKETS_MAX >= length) ?? Math.ceil(length / BUCKETS_MAX);
+    return { from, to: closedAt || to + NOW_MARGIN_MS, buckets: Math.ceil(length / step) };
 }
 
 /** @param {number} from @param {number} to @returns {RangeText} */
