@@ -107,7 +107,8 @@ static struct mql_expr *widened(struct widening *w, const struct mql_expr *e)
     *copy = *e;
     if (e->kind == MQL_SELECTOR) {
         struct mql_expr *rollup = arena_new(w->mem, struct mql_expr);
-        *rollup = (struct mql_expr){.kind = MQL_ROLLUP, .rollup = {copy, &w->window}};
+        *rollup =
+            (struct mql_expr){.kind = MQL_ROLLUP, .rollup = {.expr = copy, .window = &w->window}};
         w->has_changed = true;
         return rollup;
     }
@@ -132,7 +133,7 @@ str graph_with_lookback(str query, dur_ns lookback, struct arena *mem)
     defer(arena_done) struct arena scratch = {0};
     struct err err = ERR_INIT;
     str window = arena_printf(&scratch, "%llds", (long long)(lookback / DUR_SECONDS(1)));
-    struct widening w = {&scratch, {.kind = MQL_DURATION, .duration = {window}}, false};
+    struct widening w = {&scratch, {.kind = MQL_DURATION, .duration = {.text = window}}, false};
     const struct mql_expr *root = mql_parse(query, &scratch, &err);
     const struct mql_expr *changed = root ? widened(&w, root) : NULL;
     struct buf out = {.mem = mem};

@@ -254,8 +254,10 @@ bool dir_sync(const char *path)
 static void make_private(int dir, const char *name)
 {
     struct stat st;
-    if (fstatat(dir, name, &st, 0) == 0 && S_ISREG(st.st_mode) && (st.st_mode & S_IRWXO))
-        fchmodat(dir, name, st.st_mode & (S_IRWXU | S_IRWXG), 0);
+    if (fstatat(dir, name, &st, 0) != 0 || !S_ISREG(st.st_mode) || !(st.st_mode & S_IRWXO))
+        return;
+    int result = fchmodat(dir, name, st.st_mode & (S_IRWXU | S_IRWXG), 0);
+    (void)result;
 }
 
 void files_tidy(struct env *env, str path)
