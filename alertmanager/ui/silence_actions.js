@@ -41,8 +41,8 @@ const expireNow = (seen, then) => attempt({ key: seen.map(({ id }) => id).join()
 }, then);
 
 /** The notice about a silence that was saved. @param {Saved} saved */
-export const announcement = ({ id, start, end }) => [
-    start > time.now() ? `Silence scheduled from ${time.said(start)} to ${time.said(end)}` : `Silenced until ${time.said(end)}`,
+export const announcement = ({ id, start, end, isLater }) => [
+    isLater ? `Silence scheduled from ${time.said(start)} to ${time.said(end)}` : `Silenced until ${time.said(end)}`,
     h("a.action", { href: silenceLink(id) }, "View"), action("Copy link", () => copy(absolute(silenceLink(id)), "Link"))];
 
 /** @param {Draft} draft @param {Then} then */

@@ -372,6 +372,21 @@ class UiActions(OnCall):
         self.page.wait_text("Undo", ".notices")
         self.assertRegex(self.page.text(".notices"), "Silence scheduled from .* 22:00 to")
 
+    def test_a_silence_from_now_is_not_announced_as_a_later_one(self):
+        """A slow response sets the page's idea of the server's clock back."""
+        self.start()
+        self.post("db", 1)
+        self.go("#/alerts")
+        self.page.click("Silence", ".card")
+        self.page.wait_text("1 alert will be silenced", "dialog")
+        self.page.evaluate(INTERCEPT % "false")
+        self.page.click("Create silence", "dialog")
+        self.page.wait("Boolean(window.release)")
+        self.page.evaluate("""import(new URL('time.js', document.querySelector('script').src))
+            .then((m) => { m.setServerTime(m.now() - 20000); release(); })""")
+        self.page.wait("/Silenced until|scheduled/.test(document.querySelector('.notices').innerText)")
+        self.assertIn("Silenced until", self.page.text(".notices"))
+
     def test_what_the_server_would_reject_has_no_count(self):
         self.start()
         self.post("db", 2)
