@@ -222,6 +222,8 @@ void api_get_silences(struct web_request *r, str id);
 void api_post_silences(struct web_request *r, str id);
 void api_get_silence(struct web_request *r, str id);
 void api_delete_silence(struct web_request *r, str id);
+// Returns compiled matchers in the form of a silence's input. The result borrows their texts.
+struct silence_matcher_set api_silence_set_of(const struct matchers *matchers, struct arena *mem);
 void api_get_acks(struct web_request *r, str id);
 void api_post_acks(struct web_request *r, str id);
 void api_delete_ack(struct web_request *r, str id);

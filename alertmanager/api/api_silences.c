@@ -224,6 +224,16 @@ static bool check_times(const struct silence_input *in, time_ns now, struct err 
     return true;
 }
 
+struct silence_matcher_set api_silence_set_of(const struct matchers *matchers, struct arena *mem)
+{
+    struct silence_matcher *items = arena_array(mem, struct silence_matcher, matchers->count + 1);
+    for (size_t i = 0; i < matchers->count; i++) {
+        const struct matcher *m = &matchers->items[i];
+        items[i] = (struct silence_matcher){m->op, m->name, m->value};
+    }
+    return (struct silence_matcher_set){items, matchers->count};
+}
+
 // Derives the ID of a new silence from the parameter idempotencyKey. All peers derive the same ID,
 // so a request that is repeated at another peer makes no second silence either. Because of the
 // hash, a client cannot choose the ID of another person's silence.

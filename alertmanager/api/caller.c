@@ -12,6 +12,8 @@
 #define SECRET_HEADER  "Tocsin-Proxy-Secret"
 #define NAME_BYTES_MAX 256
 
+#define ANONYMOUS_CALLER S("a caller without a login")
+
 // ---- identity -----------------------------------------------------------------------------------
 
 // A repeated header counts as absent, because one of its values may be the client's own.
@@ -143,16 +145,14 @@ static str describe(const struct web_request *r)
     case CALLER_ANONYMOUS:
         break;
     }
-    return S("a caller without a login");
+    return ANONYMOUS_CALLER;
 }
 
 // ---- rejected senders ---------------------------------------------------------------------------
 
-#define ANONYMOUS_SENDER S("a caller without a login")
-
 static str name_of_sender(const struct http_exchange *x)
 {
-    return x->user.n ? arena_printf(x->mem, "login %.*s", STR(x->user)) : ANONYMOUS_SENDER;
+    return x->user.n ? arena_printf(x->mem, "login %.*s", STR(x->user)) : ANONYMOUS_CALLER;
 }
 
 static void log_rejected_post(struct am *am, const struct http_exchange *x, str client,
@@ -183,8 +183,8 @@ static void note_post(struct web_request *r, bool is_allowed)
     senders_note_accepted(&am->web.senders, name);
     // Some clients send their password only after a 401 has asked for it.
     if (r->x->user.n &&
-        senders_was_last_rejected_from(&am->web.senders, ANONYMOUS_SENDER, &r->x->peer))
-        senders_note_accepted(&am->web.senders, ANONYMOUS_SENDER);
+        senders_was_last_rejected_from(&am->web.senders, ANONYMOUS_CALLER, &r->x->peer))
+        senders_note_accepted(&am->web.senders, ANONYMOUS_CALLER);
 }
 
 static bool has_password(const struct am *am, str login)
@@ -290,14 +290,8 @@ bool caller_require_own_silence(struct web_request *r, str id)
     if (!s) // the operation responds that the ID is unknown
         return true;
     for (size_t i = 0; i < s->set_count; i++) {
-        const struct matchers *stored = &s->sets[i];
-        struct silence_matcher *items =
-            arena_array(r->x->mem, struct silence_matcher, stored->count);
-        for (size_t k = 0; k < stored->count; k++) {
-            const struct matcher *m = &stored->items[k];
-            items[k] = (struct silence_matcher){m->op, m->name, m->value};
-        }
-        if (!require_own_set(r, &(struct silence_matcher_set){items, stored->count}, "existing"))
+        const struct silence_matcher_set set = api_silence_set_of(&s->sets[i], r->x->mem);
+        if (!require_own_set(r, &set, "existing"))
             return false;
     }
     return true;

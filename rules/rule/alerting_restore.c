@@ -109,15 +109,6 @@ void alerting_put_selector(const struct alerting_rule *r, const struct rule_aler
     buf_put_c(out, '}');
 }
 
-static const struct yaml_str_pair *find_label(const struct rule *r, str name)
-{
-    for (size_t i = 0; i < r->labels.count; i++) {
-        if (str_eq(r->labels.items[i].key, name))
-            return &r->labels.items[i];
-    }
-    return NULL;
-}
-
 bool alerting_selector_may_find(const struct alerting_rule *r, const struct alerting_rule *other)
 {
     const struct rule *a = &r->rule, *b = &other->rule;
@@ -126,9 +117,10 @@ bool alerting_selector_may_find(const struct alerting_rule *r, const struct aler
     if (!a->shared->no_alertgroup_label && !str_eq(a->group->name, b->group->name))
         return false;
     for (size_t i = 0; i < a->labels.count; i++) {
-        const struct yaml_str_pair *own = &a->labels.items[i], *theirs = find_label(b, own->key);
+        const struct yaml_str_pair *own = &a->labels.items[i];
+        const str *theirs = yaml_str_map_find(&b->labels, own->key);
         bool may_be_equal =
-            theirs && (rule_text_is_template(theirs->value) || str_eq(theirs->value, own->value));
+            theirs && (rule_text_is_template(*theirs) || str_eq(*theirs, own->value));
         if (can_select_by(a, own) && !may_be_equal)
             return false;
     }

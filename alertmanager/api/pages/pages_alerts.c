@@ -316,13 +316,7 @@ static bool check_as_silence(const struct am *am, struct api_query *q, struct er
 {
     if (!api_param_bool(&q->params, S("asSilence"), false))
         return true;
-    struct silence_matcher *items =
-        arena_array(&q->mem, struct silence_matcher, q->filter.count + 1);
-    for (size_t i = 0; i < q->filter.count; i++) {
-        const struct matcher *m = &q->filter.items[i];
-        items[i] = (struct silence_matcher){m->op, m->name, m->value};
-    }
-    const struct silence_matcher_set set = {items, q->filter.count};
+    const struct silence_matcher_set set = api_silence_set_of(&q->filter, &q->mem);
     return silences_check_matchers(am->silences, &set, err);
 }
 
