@@ -42,8 +42,8 @@ static enum caller_kind kind_of_caller(const struct web_request *r,
     // The people behind a proxy with an outdated secret must not get the anonymous senders' role.
     if (web_header(r, S(SECRET_HEADER)).n > 0)
         return CALLER_WRONG_SECRET;
-    // Nor must those behind a proxy that names them but sends no secret, as oauth2-proxy does with
-    // its ordinary flags.
+    // With its ordinary flags, oauth2-proxy sends the user header but no secret. Its people must
+    // not get that role either.
     if (proxy->secret.n > 0 && web_header(r, r->am->opt.web_user_header).n > 0)
         return CALLER_WRONG_SECRET;
     return CALLER_ANONYMOUS;

@@ -217,8 +217,9 @@ static void add_store(struct am *am, enum am_store_id id, const struct journal_s
         log_warn(&log, "State that was set aside is not loaded", LOG_STR("files", files));
 }
 
-// Silences and the notification log are as readable as upstream's, with their journals and copies.
-// Alertmanager does not start without them, so a change of its user must not lock it out.
+// Every user may read the silences and the notification log, as with upstream. Alertmanager does
+// not start if it cannot read them, so private files would stop a server that now runs as another
+// user.
 static bool is_file_public(str path)
 {
     return str_starts(path_base(path), str_c(AM_STORES[AM_STORE_SILENCES].file)) ||

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // senders.h: remembers whose posts of alerts were accepted, and whose are being rejected.
 //
-// The alerts of a rejected sender are lost, so it is a health problem. A sender's name stands for
-// its credentials, as in "login vmalert", so the replicas of one sender share an entry. Thread:
-// core. Memory: fixed.
+// The alerts of a rejected sender are lost, so the rejection is a health problem. Senders are named
+// by their login, as in "login vmalert", so the replicas of one sender share an entry.
+//
+// Thread: core. Memory: fixed.
 #pragma once
 #include "base/core/str.h"
 #include "base/core/time.h"

@@ -58,8 +58,9 @@ bool graph_series_match(const struct series *a, const struct series *b);
 // Returns the query for the number of series of `expr`.
 str graph_count_query(str expr, struct arena *mem);
 
-// In a range query, VictoriaMetrics guesses from the spacing of the samples how far a selector
-// looks back. A line would then end at a gap that the rule's instant query bridges. This returns
-// the query with `lookback` as the window of each selector that has none, which Prometheus rejects.
-// It returns an empty text if there is no such selector.
+// Gives each selector without a window the window `lookback`: `temp > 5` becomes `temp[300s] > 5`.
+// Returns an empty text if there is no such selector. Prometheus rejects the changed query.
+//
+// In a range query, VictoriaMetrics would otherwise look back only about as far as the samples are
+// apart. After a gap of 40 s the line would end, although the rule still finds the last sample.
 str graph_with_lookback(str query, dur_ns lookback, struct arena *mem);
