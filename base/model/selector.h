@@ -1,24 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // selector.h: matches series selectors, such as up{job="a",x=~"b.*" or job="c"}, against labels.
 //
-// The grammar is that of a bare MetricsQL selector, without window, offset or WITH templates. A
-// metric name is a condition on __name__. An absent label has the empty value. Regular expressions
-// match the whole value.
+// A metric name is a condition on __name__. An absent label has the empty value. Regular
+// expressions match the whole value.
 #pragma once
-#include "base/core/vec.h"
-#include "base/model/matcher.h"
+#include "base/core/arena.h"
+#include "base/model/labels.h"
 #include "base/model/vm_regex.h"
-
-#define SELECTOR_BYTES_MAX ((size_t)1 << 20)
+#include "base/text/metricsql/ast.h"
 
 struct selector_condition {
-    enum matcher_op op;
-    str name, value;
-    struct vm_regex regex; // only for MATCH_RE and MATCH_NRE
+    struct mql_filter filter;
+    struct vm_regex regex; // only if filter.is_regexp
 };
 
 struct selector_conditions {
-    VEC_MEMBERS(struct selector_condition); // all must hold
+    struct selector_condition *items; // all must hold
+    size_t count;
 };
 
 struct selector {
@@ -26,10 +24,14 @@ struct selector {
     size_t count;                             // 0 for {}, which matches nothing
 };
 
-// Allocates in `mem`, except for the regular expressions, which selector_done frees. Errors:
-// ERR_SYNTAX, ERR_LIMIT.
+// These allocate in `mem`, except for the regular expressions, which selector_done frees. The text
+// is MetricsQL without a window or an offset. Errors: those of mql_parse, and invalid regexps.
 bool selector_parse(str text, struct arena *mem, struct selector *ret, struct err *err);
+bool selector_init(struct selector *s, const struct mql_selector *tree, struct arena *mem,
+                   struct err *err);
 void selector_done(struct selector *s); // a zeroed one is fine
+
+bool selector_condition_holds(const struct selector_condition *c, str value);
 
 // The value of a label, or the empty slice.
 typedef str selector_value_fn(const void *labels, str name);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The checks of a threshold that lies outside the values of its operand: never-true and
 // ratio-as-percent.
+#include "base/text/metricsql/metricsql.h"
+#include "base/text/metricsql/words.h"
 #include "rules/lint/ratio.h"
 #include "rules/lint/subject.h"
-#include "rules/metricsql/metricsql.h"
-#include "rules/metricsql/words.h"
 
 #define COMPARISONS_MAX 64 // the most thresholds that are checked per rule
 // A ratio that is known only by its names may exceed 1, as with an overcommitted quota.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The checks of a selector's filters: pattern-as-text and conflicting-filters.
+#include "base/text/metricsql/metricsql.h"
 #include "rules/lint/name_words.h"
 #include "rules/lint/subject.h"
-#include "rules/metricsql/metricsql.h"
 
 #define FILTERS_MAX 32  // the most filters of one selector that are compared with each other
 #define PAIRS_MAX   256 // the most pairs that are compared per rule; each may compile a pattern

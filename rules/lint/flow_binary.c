@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Derives the labels of binary operations, and decides whether their sides can match.
+#include "base/text/metricsql/node.h"
+#include "base/text/metricsql/words.h"
 #include "rules/lint/flow.h"
-#include "rules/metricsql/node.h"
-#include "rules/metricsql/words.h"
 
 enum match { MATCH_POSSIBLE, MATCH_UNLIKELY, MATCH_IMPOSSIBLE };
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Derives the labels of function calls and aggregates.
+#include "base/text/metricsql/funcs.h"
+#include "base/text/metricsql/node.h"
 #include "base/text/regex/regex.h"
 #include "rules/lint/flow.h"
-#include "rules/metricsql/funcs.h"
-#include "rules/metricsql/node.h"
 
 struct call {
     struct arena *mem;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides whether a query can have an empty result.
+#include "base/text/metricsql/words.h"
 #include "rules/lint/flow.h"
-#include "rules/metricsql/words.h"
 
 #define STEPS_MAX 10000 // after this many steps, the query is assumed to have a result
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Recognises and compares single nodes of an expression.
+#include "base/text/metricsql/funcs.h"
+#include "base/text/metricsql/node.h"
+#include "base/text/metricsql/words.h"
 #include "rules/lint/flow.h"
-#include "rules/metricsql/funcs.h"
-#include "rules/metricsql/node.h"
-#include "rules/metricsql/words.h"
 #include "rules/syntax/threshold.h"
 
 #define FILTERS_MAX 32 // selectors with more filters are not compared

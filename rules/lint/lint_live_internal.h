@@ -21,8 +21,8 @@
 #pragma once
 #include "base/core/list.h"
 #include "base/core/map.h"
+#include "base/text/metricsql/metricsql.h"
 #include "rules/lint/lint_live.h"
-#include "rules/metricsql/metricsql.h"
 
 #define LIVE_LOOKBACK DUR_DAYS(7)
 // The precision of live_data_period. Prometheus looks this far back, so no sample is missed.

@@ -4,10 +4,10 @@
 // The datasource rejects such a query only while the other side has series to match. Where that
 // side is filtered, as in (x > 5) * on (a) group_left y, the rule fails exactly when it should
 // fire.
+#include "base/text/metricsql/node.h"
+#include "base/text/metricsql/words.h"
 #include "rules/lint/flow.h"
 #include "rules/lint/lint_live_internal.h"
-#include "rules/metricsql/node.h"
-#include "rules/metricsql/words.h"
 
 static const char *const JOIN_ERRORS[] = {
     "many-to-many matching", "found duplicate series", "multiple matches for labels", // Prometheus

@@ -3,12 +3,12 @@
 //
 // The labels are followed through the expression as offline, but each metric begins with the label
 // names that the datasource lists for it.
+#include "base/text/metricsql/node.h"
 #include "base/text/unicode.h"
 #include "rules/file/tenant.h"
 #include "rules/lint/lint_live_internal.h"
 #include "rules/lint/records.h"
 #include "rules/lint/template_walk.h"
-#include "rules/metricsql/node.h"
 
 #define LABELS_MAX 16 // the most uses of missing labels that are reported per rule
 

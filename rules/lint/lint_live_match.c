@@ -3,11 +3,11 @@
 //
 // Sides that do not match now are the normal state of an alert. The check therefore widens them to
 // all series that they could have in an outage, and reports only if those do not match either.
+#include "base/text/metricsql/node.h"
+#include "base/text/metricsql/words.h"
 #include "base/text/unicode.h"
 #include "rules/lint/flow.h"
 #include "rules/lint/lint_live_internal.h"
-#include "rules/metricsql/node.h"
-#include "rules/metricsql/words.h"
 
 #define LABELS_MAX 16 // the most labels of one operator that are tested individually
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds the parts of an expression that the live checks look at, and formats them for queries.
+#include "base/text/metricsql/node.h"
+#include "base/text/metricsql/words.h"
 #include "base/text/unicode.h"
 #include "rules/lint/flow.h"
 #include "rules/lint/lint_live_internal.h"
-#include "rules/metricsql/node.h"
-#include "rules/metricsql/words.h"
 
 struct walk {
     dur_ns interval;

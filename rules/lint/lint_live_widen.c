@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Removes from an expression what selects series by their state.
+#include "base/text/metricsql/node.h"
+#include "base/text/metricsql/words.h"
 #include "rules/lint/flow.h"
 #include "rules/lint/lint_live_internal.h"
-#include "rules/metricsql/node.h"
-#include "rules/metricsql/words.h"
 
 const struct mql_expr *live_without_thresholds(const struct mql_expr *e)
 {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs the offline checks in three passes. The first two learn what the recording rules write, and
 // the last checks each rule. Only one rule's expression is in memory at a time.
+#include "base/text/metricsql/words.h"
 #include "rules/lint/records.h"
-#include "rules/metricsql/words.h"
 
 // ---- sides that cannot match -------------------------------------------------------------------
 

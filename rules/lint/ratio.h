@@ -4,7 +4,7 @@
 //
 // Cost: linear in the size of the two sides.
 #pragma once
-#include "rules/metricsql/ast.h"
+#include "base/text/metricsql/ast.h"
 
 enum ratio {
     RATIO_NONE,

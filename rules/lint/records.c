@@ -2,10 +2,10 @@
 #include "rules/lint/records.h"
 
 #include "base/core/hash.h"
+#include "base/text/metricsql/metricsql.h"
+#include "base/text/metricsql/node.h"
 #include "base/text/web/shown_url.h"
 #include "rules/file/tenant.h"
-#include "rules/metricsql/metricsql.h"
-#include "rules/metricsql/node.h"
 
 // The check record-order compares a selector with the later rules of its group that record the
 // selector's metric. It looks at no more than this many of them.

@@ -2,10 +2,10 @@
 // Hashes the set of series that a recording rule writes, so that duplicates are found by lookup
 // instead of by comparing all pairs.
 #include "base/core/hash.h"
+#include "base/text/metricsql/metricsql.h"
+#include "base/text/metricsql/node.h"
+#include "base/text/metricsql/words.h"
 #include "rules/lint/records.h"
-#include "rules/metricsql/metricsql.h"
-#include "rules/metricsql/node.h"
-#include "rules/metricsql/words.h"
 
 struct reading {
     const struct shape *written;

@@ -10,7 +10,7 @@
 // in an arena.
 #pragma once
 #include "base/core/arena.h"
-#include "rules/metricsql/ast.h"
+#include "base/text/metricsql/ast.h"
 
 #define SHAPE_FACTS_MAX 48 // the most labels that a shape tracks; further labels are unknown
 #define SHAPES_MAX      8  // the most shapes per result; further ones are merged

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/lint/subject.h"
 
+#include "base/text/metricsql/metricsql.h"
+#include "base/text/metricsql/node.h"
+#include "base/text/metricsql/words.h"
 #include "base/text/unicode.h"
 #include "rules/lint/records.h"
-#include "rules/metricsql/metricsql.h"
-#include "rules/metricsql/node.h"
-#include "rules/metricsql/words.h"
 
 #define EXCERPT_BYTES_MAX 120
 

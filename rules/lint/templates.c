@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The checks of an alerting rule's labels and annotations.
+#include "base/text/metricsql/metricsql.h"
 #include "rules/file/tenant.h"
 #include "rules/lint/subject.h"
 #include "rules/lint/template_walk.h"
-#include "rules/metricsql/metricsql.h"
 
 #define TEXT_FINDINGS_MAX 16
 // The most queries in one label or annotation whose result labels are analyzed.

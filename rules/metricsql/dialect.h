@@ -5,7 +5,7 @@
 // what needs a feature flag.
 #pragma once
 #include "base/core/arena.h"
-#include "rules/metricsql/ast.h"
+#include "base/text/metricsql/ast.h"
 
 struct mql_objection {
     uint32_t begin, end; // the bytes of the expression that it is about

@@ -2,9 +2,9 @@
 // Finds what Prometheus rejects: the additions of MetricsQL, and operands of the wrong type, which
 // VictoriaMetrics converts. The tokens are checked first, and then the tree as it was written.
 #include "base/core/time.h"
+#include "base/text/metricsql/parser.h"
+#include "base/text/metricsql/words.h"
 #include "rules/metricsql/dialect.h"
-#include "rules/metricsql/parser.h"
-#include "rules/metricsql/words.h"
 
 enum type { REJECTED, SCALAR = 's', VECTOR = 'v', RANGE = 'r', STRING = 't' };
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds what only Prometheus has, and calls that lack an argument.
+#include "base/text/metricsql/metricsql.h"
+#include "base/text/metricsql/words.h"
 #include "rules/metricsql/dialect.h"
-#include "rules/metricsql/metricsql.h"
-#include "rules/metricsql/words.h"
 
 struct search {
     struct arena *mem;

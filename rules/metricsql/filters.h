@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // filters.h: set operations on label filters, for optimize.c. Results are allocated in `mem`.
 #pragma once
-#include "rules/metricsql/node.h"
+#include "base/text/metricsql/node.h"
 
 struct mql_filters mql_filters_union(struct arena *mem, struct mql_filters a, struct mql_filters b);
 // Returns the filters of b that are also in a.

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Pushes the label filters that both sides of a binary operation must satisfy into the selectors of
 // each side, so that series without a possible match are never read.
+#include "rules/metricsql/optimize.h"
+#include "base/text/metricsql/metricsql.h"
 #include "rules/metricsql/filters.h"
-#include "rules/metricsql/metricsql.h"
 
 static const struct mql_filters NO_FILTERS = {NULL, 0};
 

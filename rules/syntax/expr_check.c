@@ -4,11 +4,11 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/text/codec/cursor.h"
+#include "base/text/metricsql/metricsql.h"
+#include "base/text/metricsql/node.h"
 #include "rules/file/err_list.h"
 #include "rules/logsql/logsql.h"
 #include "rules/metricsql/dialect.h"
-#include "rules/metricsql/metricsql.h"
-#include "rules/metricsql/node.h"
 #include "rules/syntax/graphiteql.h"
 
 static const char *const LANGUAGE_NAMES[] = {

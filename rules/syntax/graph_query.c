@@ -4,8 +4,8 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/text/metricsql/words.h"
 #include "base/text/unicode.h"
-#include "rules/metricsql/words.h"
 #include "rules/syntax/threshold.h"
 
 // Metrics that differ only in their names match the same chosen series, so the queries leave room.

@@ -11,7 +11,7 @@
 #pragma once
 #include "base/core/time.h"
 #include "base/model/labels.h"
-#include "rules/metricsql/metricsql.h"
+#include "base/text/metricsql/metricsql.h"
 #include "rules/query/result.h"
 
 #define GRAPH_SERIES_MAX     12

@@ -3,10 +3,10 @@
 
 #include "base/core/f64.h"
 #include "base/text/go/gofmt.h"
+#include "base/text/metricsql/lexer.h"
+#include "base/text/metricsql/node.h"
+#include "base/text/metricsql/number.h"
 #include "base/text/unicode.h"
-#include "rules/metricsql/lexer.h"
-#include "rules/metricsql/node.h"
-#include "rules/metricsql/number.h"
 
 // The parser prints the canonical text to `out` as it goes, because error texts quote parts of it.
 struct graphite_parser {

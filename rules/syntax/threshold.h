@@ -10,8 +10,8 @@
 // only drop series of their left side, so the result has the compared values. They stay as they are
 // written, and an alert resolves when one of them drops its series.
 #pragma once
+#include "base/text/metricsql/metricsql.h"
 #include "rules/file/rule_file.h"
-#include "rules/metricsql/metricsql.h"
 
 #define RECOVERY_THRESHOLD_ANNOTATION "tocsin_recovery_threshold"
 

@@ -5,8 +5,9 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "base/text/metricsql/metricsql.h"
 #include "rules/metricsql/dialect.h"
-#include "rules/metricsql/metricsql.h"
+#include "rules/metricsql/optimize.h"
 #include "rules/syntax/graphiteql.h"
 
 static void fail(str text, str first, str second)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "rules/metricsql/eval/eval.h"
+#include "rules/metricsql/optimize.h"
 #include "rules/query/result.h"
 
 #define SAMPLES 40

@@ -14,7 +14,7 @@ ROOT = Path(__file__).resolve().parents[2]
 BUILD = ROOT / "build/cov"
 PERCENT_MIN = 85
 PROGRAMS = ["unit_rules", "unit_base_text"]
-LIBRARIES = {"rules/metricsql": "rules", "base/text/gotpl": "base_text"}  # by source directory
+LIBRARIES = {"base/text/metricsql": "base_text", "rules/metricsql": "rules", "base/text/gotpl": "base_text"}  # by directory
 
 
 def run(*command: str | Path) -> str:

@@ -3,8 +3,8 @@
 
 #include "base/core/vec.h"
 #include "base/text/go/gofmt.h"
+#include "base/text/metricsql/metricsql.h"
 #include "base/text/regex/regex.h"
-#include "rules/metricsql/metricsql.h"
 #include "rules/query/result.h"
 
 // Matches a number or _, with an optional operator at either end. Text between matches is ignored.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Gives the hints whose cause may lie in another rule than the tested one: a subquery without a
 // step, and labels that vmalert has kept as exported_<name>.
-#include "rules/metricsql/metricsql.h"
-#include "rules/metricsql/node.h"
+#include "base/text/metricsql/metricsql.h"
+#include "base/text/metricsql/node.h"
 #include "vmalert/tool/unittest_internal.h"
 
 #define EXPORTED           S("exported_")

@@ -4,8 +4,8 @@
 
 #include "base/core/vec.h"
 #include "base/text/go/gofmt.h"
+#include "base/text/metricsql/metricsql.h"
 #include "base/text/unicode.h"
-#include "rules/metricsql/metricsql.h"
 #include "vmalert/tool/unittest_internal.h"
 
 #define INDENT_OUTER 12

@@ -3,7 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/text/json/json_writer.h"
-#include "rules/metricsql/words.h"
+#include "base/text/metricsql/words.h"
 #include "rules/syntax/graph_query.h"
 #include "rules/syntax/threshold.h"
 #include "vmalert/web/web_api.h"

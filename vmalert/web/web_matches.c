@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/web/web_matches.h"
 
-#include "rules/metricsql/metricsql.h"
+#include "base/text/metricsql/metricsql.h"
 #include "vmalert/web/web_json.h"
 
 struct matches { // allocated in the exchange's arena

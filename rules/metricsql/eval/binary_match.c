@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <math.h>
 
+#include "base/text/metricsql/words.h"
 #include "rules/metricsql/eval/binary_op.h"
-#include "rules/metricsql/words.h"
 
 // ---- labels ------------------------------------------------------------------------------------
 

@@ -3,7 +3,8 @@
 
 #include <math.h>
 
-#include "rules/metricsql/words.h"
+#include "base/text/metricsql/words.h"
+#include "rules/metricsql/optimize.h"
 
 // ---- values ------------------------------------------------------------------------------------
 

@@ -7,9 +7,9 @@
 // samples read and memory are limited, and recursion is no deeper than the tree.
 #pragma once
 #include "base/core/time.h"
+#include "base/text/metricsql/metricsql.h"
 #include "rules/metricsql/eval/memstore.h"
 #include "rules/metricsql/eval/series.h"
-#include "rules/metricsql/metricsql.h"
 
 struct tzone;
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // eval_internal.h: the state of one evaluation, private to rules/metricsql/eval.
 #pragma once
+#include "base/text/metricsql/node.h"
 #include "rules/metricsql/eval/eval.h"
 #include "rules/metricsql/eval/stats.h"
-#include "rules/metricsql/node.h"
 
 struct eval {
     const struct mql_query *query;

@@ -4,8 +4,8 @@
 #include <math.h>
 
 #include "base/core/alloc.h"
+#include "base/text/metricsql/words.h"
 #include "rules/metricsql/eval/rollup.h"
-#include "rules/metricsql/words.h"
 
 #define SILENCE_MS 300000 // how far before the window a previous sample is searched
 

@@ -7,9 +7,9 @@
 #include "base/core/hash.h"
 #include "base/core/map.h"
 #include "base/core/vec.h"
-#include "base/model/vm_regex.h"
+#include "base/model/selector.h"
+#include "base/text/metricsql/node.h"
 #include "rules/metricsql/eval/stored_value.h"
-#include "rules/metricsql/node.h"
 
 #define HASH_SEED 0x6d656d73746f7265 // a fixed seed is safe, since the labels are trusted
 
@@ -210,78 +210,25 @@ bool memstore_add_tail(struct memstore *m, const struct label *labels, size_t la
 
 // ---- selecting ---------------------------------------------------------------------------------
 
-struct condition {
-    const struct mql_filter *filter;
-    struct vm_regex regex; // set for regexp filters
-};
-
-struct conditions {
-    struct condition *items;
-    size_t *ends; // the index in `items` at which each alternative ends
-    size_t count; // the number of alternatives
-};
-
-static void conditions_done(struct conditions *c)
+static bool holds(const struct selector_condition *c, const struct stored *s)
 {
-    size_t total = c->count ? c->ends[c->count - 1] : 0;
-    for (size_t i = 0; i < total; i++)
-        vm_regex_done(&c->items[i].regex);
-}
-
-static bool conditions_init(struct conditions *c, const struct mql_selector *s, struct arena *mem,
-                            struct err *err)
-{
-    size_t total = 0;
-    for (size_t i = 0; i < s->count; i++)
-        total += s->alternatives[i].count;
-    c->items = arena_array(mem, struct condition, total + 1);
-    c->ends = arena_array(mem, size_t, s->count + 1);
-    c->count = s->count;
-    size_t at = 0;
-    for (size_t i = 0; i < s->count; i++) {
-        for (size_t j = 0; j < s->alternatives[i].count; j++)
-            c->items[at++].filter = &s->alternatives[i].items[j];
-        c->ends[i] = at;
-    }
-    for (size_t i = 0; i < total; i++) {
-        const struct mql_filter *f = c->items[i].filter;
-        if (f->is_regexp && !vm_regex_init(&c->items[i].regex, f->value, err))
-            return false;
-    }
-    return true;
-}
-
-static str value_of(const struct stored *s, str name)
-{
-    for (size_t i = 0; i < s->label_count; i++) {
-        if (str_eq(s->labels[i].name, name))
-            return s->labels[i].value;
-    }
-    return S("");
-}
-
-static bool holds(const struct condition *c, const struct stored *s)
-{
-    str value = value_of(s, c->filter->label);
-    if (c->filter->is_regexp && c->filter->is_negative && str_eq(c->filter->value, S(".*")))
+    str value = label_view_value((struct label_view){s->labels, s->label_count}, c->filter.label);
+    if (c->filter.is_regexp && c->filter.is_negative && str_eq(c->filter.value, S(".*")))
         return value.n == 0; // as in VictoriaMetrics, a missing label matches
-    bool is_equal =
-        c->filter->is_regexp ? vm_regex_matches(&c->regex, value) : str_eq(value, c->filter->value);
-    return is_equal != c->filter->is_negative;
+    return selector_condition_holds(c, value);
 }
 
-static bool matches(const struct conditions *c, const struct stored *s)
+static bool matches(const struct selector *selector, const struct stored *s)
 {
-    size_t from = 0;
-    for (size_t i = 0; i < c->count; i++) {
-        size_t at = from;
-        while (at < c->ends[i] && holds(&c->items[at], s))
+    for (size_t i = 0; i < selector->count; i++) {
+        const struct selector_conditions *list = &selector->alternatives[i];
+        size_t at = 0;
+        while (at < list->count && holds(&list->items[at], s))
             at++;
-        if (at == c->ends[i])
+        if (at == list->count)
             return true;
-        from = c->ends[i];
     }
-    return c->count == 0;
+    return selector->count == 0;
 }
 
 static size_t first_at_or_after(const struct stored *s, int64_t ms)
@@ -354,8 +301,8 @@ bool memstore_select(const struct memstore *m, const struct mql_selector *select
                      int64_t max_ms, struct arena *mem, struct memstore_series **ret,
                      size_t *ret_count, struct err *err)
 {
-    defer(conditions_done) struct conditions c = {0};
-    if (!conditions_init(&c, selector, mem, err))
+    defer(selector_done) struct selector c = {0};
+    if (!selector_init(&c, selector, mem, err))
         return false;
     defer(selection_done) struct selection x = {
         .store = m, .min_ms = min_ms, .max_ms = max_ms, .mem = mem};

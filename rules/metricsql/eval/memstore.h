@@ -7,7 +7,7 @@
 // label. Memory: 16 bytes per sample, plus the labels.
 #pragma once
 #include "base/core/vec.h"
-#include "rules/metricsql/ast.h"
+#include "base/text/metricsql/ast.h"
 #include "rules/query/result.h"
 
 struct memstore;

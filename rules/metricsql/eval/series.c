@@ -5,9 +5,9 @@
 
 #include "base/core/hash.h"
 #include "base/core/vec.h"
+#include "base/text/metricsql/node.h"
 #include "base/text/unicode.h"
 #include "rules/metricsql/eval/storage_order.h"
-#include "rules/metricsql/node.h"
 
 void mql_vec_add(struct mql_vec *v, struct arena *mem, struct mql_series *s)
 {

@@ -55,8 +55,8 @@ static const char *run_yaml(const cJSON *c, struct arena *mem)
 static str common_name(const struct selector *s)
 {
     for (size_t i = 0; s->count == 1 && i < s->alternatives[0].count; i++) {
-        const struct selector_condition *f = &s->alternatives[0].items[i];
-        if (f->op == MATCH_EQ && str_eq(f->name, S("__name__")))
+        const struct mql_filter *f = &s->alternatives[0].items[i].filter;
+        if (!f->is_negative && !f->is_regexp && str_eq(f->label, S("__name__")))
             return f->value;
     }
     return (str){0};

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/golden/vmalert/mql.h"
+#include "rules/metricsql/optimize.h"
 
 #include <math.h>
 

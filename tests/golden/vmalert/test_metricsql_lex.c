@@ -3,11 +3,11 @@
 #include <math.h>
 
 #include "base/core/time.h"
-#include "rules/metricsql/funcs.h"
-#include "rules/metricsql/ident.h"
-#include "rules/metricsql/lexer.h"
-#include "rules/metricsql/number.h"
-#include "rules/metricsql/words.h"
+#include "base/text/metricsql/funcs.h"
+#include "base/text/metricsql/ident.h"
+#include "base/text/metricsql/lexer.h"
+#include "base/text/metricsql/number.h"
+#include "base/text/metricsql/words.h"
 #include "tests/support/cases.h"
 
 static const char *compare(bool is_good, const cJSON *c, struct arena *mem, const char *got)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Label filters pushed through MetricsQL expressions.
-#include "rules/metricsql/metricsql.h"
+#include "base/text/metricsql/metricsql.h"
+#include "rules/metricsql/optimize.h"
 #include "tests/golden/vmalert/mql.h"
 #include "tests/support/cases.h"
 

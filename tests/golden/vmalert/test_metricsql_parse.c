@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // MetricsQL expressions and their canonical texts, layouts and error texts.
-#include "rules/metricsql/metricsql.h"
+#include "base/text/metricsql/metricsql.h"
+#include "rules/metricsql/optimize.h"
 #include "tests/support/cases.h"
 
 static const char *compare(str got, str want, struct arena *mem)

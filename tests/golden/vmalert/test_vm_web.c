@@ -225,7 +225,11 @@ static const char *run_request(const cJSON *c, struct arena *mem)
 
 static str label_of(const void *labels, str name)
 {
-    return str_c(cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(labels, name.p)));
+    for (const cJSON *label = ((const cJSON *)labels)->child; label; label = label->next) {
+        if (str_eq(str_c(label->string), name))
+            return str_c(label->valuestring);
+    }
+    return S("");
 }
 
 static const char *run_match(const cJSON *c, struct arena *mem)

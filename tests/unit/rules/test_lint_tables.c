@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The offline checks, and what they know about an expression. Each table explains its notation.
 #define BANNED_ALLOW_IMPURE // recorded.h reads files
+#include "base/text/metricsql/metricsql.h"
 #include "rules/lint/subject.h"
-#include "rules/metricsql/metricsql.h"
 #include "tests/unit/rules/expected.h"
 
 #define GROUPS_MAX 4

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <math.h>
 
+#include "base/text/metricsql/metricsql.h"
 #include "rules/metricsql/eval/memstore.h"
-#include "rules/metricsql/metricsql.h"
 #include "tests/support/check.h"
 
 static void add(struct memstore *m, str name, str job, int64_t ts_ms, double value)

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Parsing: what is accepted, how it binds, what is said about the rest.
-#include "rules/metricsql/metricsql.h"
+#include "base/text/metricsql/metricsql.h"
 
 #include <math.h>
 
 #include "base/core/alloc.h"
+#include "rules/metricsql/optimize.h"
 #include "tests/support/check.h"
 
 static void check_print(const char *text, const char *want)

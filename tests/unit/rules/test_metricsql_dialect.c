@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/metricsql/dialect.h"
 
-#include "rules/metricsql/metricsql.h"
+#include "base/text/metricsql/metricsql.h"
 #include "tests/support/check.h"
 
 struct row {

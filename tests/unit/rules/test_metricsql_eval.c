@@ -3,6 +3,7 @@
 
 #include "rules/metricsql/eval/eval.h"
 #include "rules/metricsql/eval/gorand.h"
+#include "rules/metricsql/optimize.h"
 #include "tests/support/check.h"
 
 #define NOW_MS 1700000000000

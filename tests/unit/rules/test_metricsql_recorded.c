@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "rules/metricsql/eval/eval.h"
+#include "rules/metricsql/optimize.h"
 #include "tests/unit/rules/expected.h"
 
 #define DIRECTORY         "tests/unit/rules/recorded/"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // WITH templates: what is replaced by what, and where that ends.
-#include "rules/metricsql/metricsql.h"
+#include "base/text/metricsql/metricsql.h"
 #include "tests/support/check.h"
 
 static void check_print(const char *text, const char *want)

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // All that the parsers of the query languages say about an expression.
 #define BANNED_ALLOW_IMPURE // recorded.h reads files
+#include "base/text/metricsql/words.h"
 #include "rules/logsql/logsql.h"
 #include "rules/metricsql/dialect.h"
-#include "rules/metricsql/words.h"
+#include "rules/metricsql/optimize.h"
 #include "rules/syntax/graph_query.h"
 #include "rules/syntax/graphiteql.h"
 #include "tests/unit/rules/expected.h"

@@ -51,9 +51,9 @@ static void bad_values_are_named(void **state)
     check_refused("match[]={}",
                   "invalid parameter \"match[]\": failed to parse \"{}\": labelFilterss cannot be "
                   "empty");
-    check_refused("match[]=up&match[]=x[",
-                  "invalid parameter \"match[]\": failed to parse \"x[\": expecting "
-                  "metricSelector; unparsed data: \"[\"");
+    check_refused("match[]=up&match[]=x[5m]",
+                  "invalid parameter \"match[]\": failed to parse \"x[5m]\": expecting "
+                  "metricSelector, such as up{job=\"a\"}");
 }
 
 static void values_are_read(void **state)

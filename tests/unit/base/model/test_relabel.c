@@ -222,7 +222,8 @@ static void files_are_read_strictly(void **state)
     check_refused("- {if: 5}", "unexpected `match` type; got 5; want string or an array of "
                                "strings");
     check_refused("- {if: [up, 5]}", "unexpected `match` item type; got 5; want string");
-    check_refused("- {if: 'up{'}", "unexpected `match` option: expecting label name; unparsed "
+    check_refused("- {if: 'up{'}", "unexpected `match` option: labelFilterExpr: unexpected token "
+                                   "\"\"; want \"ident\"; unparsed "
                                    "data: \"\"");
 }
 

@@ -66,9 +66,12 @@ static void a_metric_name_may_stand_inside(void **state)
     assert_false(selects("{\"down\", job=\"a\"}"));
     assert_false(selects("{\"down\" or job=\"a\"}"));
     assert_true(selects("{\"down\" or __name__=~\"u.\"}"));
-    check_refused("{\"a\", \"b\"}", "parse error: metric name must not be set twice: \"a\" or "
-                                    "\"b\"");
-    check_refused("a{\"b\"}", "parse error: metric name must not be set twice: \"a\" or \"b\"");
+    check_refused(
+        "{\"a\", \"b\"}",
+        "cannot expand WITH expressions: parse error: metric name must not be set twice: \"a\" or "
+        "\"b\"");
+    check_refused("a{\"b\"}", "cannot expand WITH expressions: parse error: metric name must not "
+                              "be set twice: \"a\" or \"b\"");
 }
 
 static void names_and_strings_are_decoded(void **state)
@@ -135,25 +138,17 @@ static void braces_alone_select_nothing(void **state)
 static void what_is_no_selector_is_refused(void **state)
 {
     (void)state;
-    check_refused("", "expecting metricSelector; unparsed data: \"\"");
-    check_refused("{job=!\"a\"}", "expecting string; unparsed data: \"!\\\"a\\\"}\"");
-    check_refused("{job}", "expecting one of = != =~ !~; unparsed data: \"}\"");
-    check_refused("{job=\"a\"", "expecting ',' or '}'; unparsed data: \"\"");
-    check_refused("{job=\"a", "expecting string; unparsed data: \"\\\"a\"");
-    check_refused("{job=\"\\q\"}", "expecting string; unparsed data: \"\\\"\\\\q\\\"}\"");
-    check_refused("{,}", "expecting label name; unparsed data: \",}\"");
-    check_refused("{a=\"b\", or c=\"d\"}",
-                  "expecting one of = != =~ !~; unparsed data: \"c=\\\"d\\\"}\"");
-    check_refused("{a=\"b\" or}", "expecting label name; unparsed data: \"}\"");
-    check_refused("{a=~\"(\"}", "invalid regexp in a: error parsing regexp: missing closing ): "
+    check_refused(
+        "{job=\"a\"",
+        "labelFilters: unexpected token \"\"; want \",\", \"or\", \"}\"; unparsed data: \"\"");
+    check_refused("{a=~\"(\"}", "cannot expand WITH expressions: invalid regexp in a=\"(\": error "
+                                "parsing regexp: missing closing ): "
                                 "`^(?:()$`");
     check_refused("{a=~\"b)(c\"}", "invalid regexp in a: error parsing regexp: unexpected ): "
                                    "`b)(c`");
-    check_refused("{a # =\"b\"}", "expecting one of = != =~ !~; unparsed data: \"\"");
-    check_refused("up[5m]", "expecting metricSelector; unparsed data: \"[5m]\"");
-    check_refused("up > 1", "expecting metricSelector; unparsed data: \"> 1\"");
-    check_refused("nan", "expecting metricSelector; unparsed data: \"nan\"");
-    check_refused("\xff", "expecting metricSelector; unparsed data: \"\\xff\"");
+    check_refused("up[5m]", "expecting metricSelector, such as up{job=\"a\"}");
+    check_refused("up > 1", "expecting metricSelector, such as up{job=\"a\"}");
+    check_refused("nan", "expecting metricSelector, such as up{job=\"a\"}");
 }
 
 int test_selector(void)

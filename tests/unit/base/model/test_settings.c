@@ -18,15 +18,14 @@ static bool bind(const struct call *c, const struct yaml_struct *type, void *to)
 // Prints one alternative on each line.
 static void call_selector(const struct call *c)
 {
-    static const char *const OPS[] = {
-        [MATCH_EQ] = "=", [MATCH_NE] = "!=", [MATCH_RE] = "=~", [MATCH_NRE] = "!~"};
+    static const char *const OPS[2][2] = {{"=", "!="}, {"=~", "!~"}};
     defer(selector_done) struct selector s;
     selector_parse(c->args[0], c->mem, &s, c->err);
     for (size_t i = 0; i < s.count; i++) {
         for (size_t k = 0; k < s.alternatives[i].count; k++) {
-            const struct selector_condition *it = &s.alternatives[i].items[k];
-            buf_printf(c->out, "%s%.*s%s%.*s", k ? ", " : "", STR(it->name), OPS[it->op],
-                       STR(it->value));
+            const struct mql_filter *it = &s.alternatives[i].items[k].filter;
+            buf_printf(c->out, "%s%.*s%s%.*s", k ? ", " : "", STR(it->label),
+                       OPS[it->is_regexp][it->is_negative], STR(it->value));
         }
         buf_put_c(c->out, '\n');
     }

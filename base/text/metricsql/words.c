@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/metricsql/words.h"
+#include "base/text/metricsql/words.h"
 
 // ---- operators ---------------------------------------------------------------------------------
 

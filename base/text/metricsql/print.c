@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/metricsql/metricsql.h"
+#include "base/text/metricsql/metricsql.h"
 
 #include <math.h>
 
 #include "base/core/f64.h"
+#include "base/text/metricsql/ident.h"
+#include "base/text/metricsql/node.h"
+#include "base/text/metricsql/words.h"
 #include "base/text/unicode.h"
-#include "rules/metricsql/ident.h"
-#include "rules/metricsql/node.h"
-#include "rules/metricsql/words.h"
 
 // ---- parentheses -------------------------------------------------------------------------------
 

@@ -2,10 +2,10 @@
 // The parser for durations, windows, offset and @.
 #include <math.h>
 
-#include "rules/metricsql/duration_expr.h"
-#include "rules/metricsql/number.h"
-#include "rules/metricsql/parser.h"
-#include "rules/metricsql/words.h"
+#include "base/text/metricsql/duration_expr.h"
+#include "base/text/metricsql/number.h"
+#include "base/text/metricsql/parser.h"
+#include "base/text/metricsql/words.h"
 
 // ---- durations ---------------------------------------------------------------------------------
 

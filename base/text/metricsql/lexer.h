@@ -5,7 +5,7 @@
 // are returned as plain names; the parser recognizes them by their position.
 #pragma once
 #include "base/core/err.h"
-#include "rules/metricsql/ast.h"
+#include "base/text/metricsql/ast.h"
 
 enum mql_token_kind {
     MQL_TOKEN_END, // text is empty

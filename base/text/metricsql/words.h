@@ -2,7 +2,7 @@
 // words.h: the spelling, precedence and kind of MetricsQL's operators and modifiers. Words are
 // matched case-insensitively and printed in lower case.
 #pragma once
-#include "rules/metricsql/ast.h"
+#include "base/text/metricsql/ast.h"
 
 enum mql_op mql_op_find(str text); // MQL_OP_NONE if text is no operator
 // Scans the longest symbolic operator at the start of s. Returns its length, or 0.

@@ -5,8 +5,8 @@
 // Every parse function starts with p->token at the first token of its construct, and leaves it at
 // the token after it. Functions that return a node return NULL on failure, and set p->err.
 #pragma once
-#include "rules/metricsql/lexer.h"
-#include "rules/metricsql/node.h"
+#include "base/text/metricsql/lexer.h"
+#include "base/text/metricsql/node.h"
 
 struct mql_parser {
     struct arena *mem;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/metricsql/duration_expr.h"
+#include "base/text/metricsql/duration_expr.h"
 
 #include <math.h>
 
 #include "base/core/time.h"
-#include "rules/metricsql/metricsql.h"
-#include "rules/metricsql/number.h"
+#include "base/text/metricsql/metricsql.h"
+#include "base/text/metricsql/number.h"
 
 // After a failure, accept() matches nothing and the returned values are meaningless.
 struct scanner {

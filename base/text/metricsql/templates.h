@@ -6,7 +6,7 @@
 // parameters and the definitions before it, so there is no recursion. Sizes can still double with
 // every definition, so the created nodes are counted.
 #pragma once
-#include "rules/metricsql/node.h"
+#include "base/text/metricsql/node.h"
 
 #define MQL_BUILTIN_COUNT 4
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/metricsql/templates.h"
+#include "base/text/metricsql/templates.h"
 
-#include "rules/metricsql/metricsql.h"
-#include "rules/metricsql/parser.h"
+#include "base/text/metricsql/metricsql.h"
+#include "base/text/metricsql/parser.h"
 
 // The recursion limit of the expansion. It exceeds the tree's height limit because parentheses are
 // nodes at this stage, and each level of templates may add more.

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The parser for operators and operands.
-#include "rules/metricsql/parser.h"
+#include "base/text/metricsql/parser.h"
 
-#include "rules/metricsql/ident.h"
-#include "rules/metricsql/metricsql.h"
-#include "rules/metricsql/number.h"
-#include "rules/metricsql/words.h"
+#include "base/text/metricsql/ident.h"
+#include "base/text/metricsql/metricsql.h"
+#include "base/text/metricsql/number.h"
+#include "base/text/metricsql/words.h"
 
 // Returns the current token and the unread text, quoted for an error text.
 static str context(const struct mql_parser *p)

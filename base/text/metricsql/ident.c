@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/metricsql/ident.h"
+#include "base/text/metricsql/ident.h"
 
 #include "base/text/unicode.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/metricsql/node.h"
+#include "base/text/metricsql/node.h"
 
 #include "base/core/vec.h"
+#include "base/text/metricsql/metricsql.h"
 #include "base/text/unicode.h"
-#include "rules/metricsql/metricsql.h"
 
 struct mql_expr *mql_node(struct arena *mem, enum mql_kind kind)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/metricsql/number.h"
+#include "base/text/metricsql/number.h"
 
 #include <math.h>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The parser for selectors and strings.
 #include "base/core/vec.h"
-#include "rules/metricsql/ident.h"
-#include "rules/metricsql/parser.h"
+#include "base/text/metricsql/ident.h"
+#include "base/text/metricsql/parser.h"
 
 // ---- strings -----------------------------------------------------------------------------------
 

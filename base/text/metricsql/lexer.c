@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/metricsql/lexer.h"
+#include "base/text/metricsql/lexer.h"
 
+#include "base/text/metricsql/ident.h"
+#include "base/text/metricsql/node.h"
+#include "base/text/metricsql/number.h"
+#include "base/text/metricsql/words.h"
 #include "base/text/unicode.h"
-#include "rules/metricsql/ident.h"
-#include "rules/metricsql/node.h"
-#include "rules/metricsql/number.h"
-#include "rules/metricsql/words.h"
 
 static const char INTERVAL[] = "$__interval";
 

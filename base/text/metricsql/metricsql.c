@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/metricsql/metricsql.h"
+#include "base/text/metricsql/metricsql.h"
 
-#include "rules/metricsql/parser.h"
+#include "base/text/metricsql/parser.h"
 
 // PromQL passes the buckets of histogram_quantiles() first. This moves them last, as in MetricsQL.
 static void reorder_quantile_args(struct mql_call *c, struct arena *mem)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// node.h: constructors and helpers for tree nodes. Private to rules/metricsql.
+// node.h: constructors and helpers for tree nodes. Only for code that builds trees.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/buf.h"
 #include "base/core/err.h"
-#include "rules/metricsql/ast.h"
+#include "base/text/metricsql/ast.h"
 
 #define METRIC_NAME_LABEL S("__name__")
 

@@ -2,9 +2,9 @@
 // The stage after template expansion: drops parentheses and computes operations on constants.
 #include <math.h>
 
-#include "rules/metricsql/metricsql.h"
-#include "rules/metricsql/parser.h"
-#include "rules/metricsql/words.h"
+#include "base/text/metricsql/metricsql.h"
+#include "base/text/metricsql/parser.h"
+#include "base/text/metricsql/words.h"
 
 // ---- constants ---------------------------------------------------------------------------------
 

@@ -3,7 +3,7 @@
 // PromQL.
 //
 // The additions of Prometheus 3 are parsed too, since a rule may be meant for a Prometheus.
-// dialect.h distinguishes the two languages.
+// rules/metricsql/dialect.h distinguishes the two languages.
 //
 // A tree is valid as long as its arena and its source text. The parser does not check the number
 // and types of arguments.
@@ -15,8 +15,8 @@
 #include "base/core/arena.h"
 #include "base/core/buf.h"
 #include "base/core/err.h"
-#include "rules/metricsql/ast.h"
-#include "rules/metricsql/funcs.h"
+#include "base/text/metricsql/ast.h"
+#include "base/text/metricsql/funcs.h"
 
 #define MQL_TEXT_BYTES_MAX   ((size_t)256 << 10)
 #define MQL_NESTING_MAX      250 // the deepest nesting of brackets, signs and operators, as written
@@ -39,21 +39,3 @@ void buf_put_mql_template(struct buf *b, const struct mql_template *t); // f(a) 
 // operations. In each call, exactly one of e and m is set.
 typedef void mql_visit_fn(void *owner, const struct mql_expr *e, const struct mql_modifier *m);
 void mql_visit(const struct mql_expr *e, mql_visit_fn *fn, void *owner);
-
-// ---- label filters of binary operations: optimize.c --------------------------------------------
-
-// Returns an equivalent expression that reads fewer series: foo{a="b"} + bar becomes foo{a="b"} +
-// bar{a="b"}. The result is a new tree in `mem`, or e itself if it has no operation or exceeds
-// these limits; the cost is quadratic in both counts.
-#define MQL_OPTIMIZE_OPERATIONS_MAX 100
-#define MQL_OPTIMIZE_FILTERS_MAX    1000
-const struct mql_expr *mql_optimize(const struct mql_expr *e, struct arena *mem);
-// Returns the filters that every series of the result satisfies, excluding the metric name.
-struct mql_filters mql_common_filters(const struct mql_expr *e, struct arena *mem);
-// Returns a copy of the operand e, in `mem`, with the filters added wherever that does not change
-// the result series that satisfy them.
-const struct mql_expr *mql_push_filters(const struct mql_expr *e, struct mql_filters filters,
-                                        struct arena *mem);
-// Returns the filters on labels that the operation matches by, according to on() and ignoring().
-struct mql_filters mql_trim_filters(struct mql_filters filters, const struct mql_expr *binary,
-                                    struct arena *mem);

@@ -2,9 +2,9 @@
 // Expands templates in selectors, both inside the braces and in place of the metric name.
 #include "base/core/hash.h"
 #include "base/core/map.h"
+#include "base/text/metricsql/metricsql.h"
+#include "base/text/metricsql/templates.h"
 #include "base/text/regex/regex.h"
-#include "rules/metricsql/metricsql.h"
-#include "rules/metricsql/templates.h"
 
 // ---- lists of filters --------------------------------------------------------------------------
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The parser for calls, aggregates, lists and WITH.
-#include "rules/metricsql/ident.h"
-#include "rules/metricsql/metricsql.h"
-#include "rules/metricsql/parser.h"
-#include "rules/metricsql/words.h"
+#include "base/text/metricsql/ident.h"
+#include "base/text/metricsql/metricsql.h"
+#include "base/text/metricsql/parser.h"
+#include "base/text/metricsql/words.h"
 
 // Parses comma-separated expressions in parentheses. A trailing comma is allowed.
 static bool parse_list(struct mql_parser *p, const char *where, const char *want,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/metricsql/funcs.h"
+#include "base/text/metricsql/funcs.h"
 
 #define FUNC(text, class_, push_, ...)                                                             \
     {                                                                                              \
