@@ -5,9 +5,8 @@
 
 enum { FLAG_TIMEOUT = 1, FLAG_OVER = 2, FLAG_NOTED = 4, FLAG_END_NOTED = 8, FLAGS_KNOWN = 15 };
 
-#define VARINT_BYTES_MAX 10
-#define TIME_BYTES       12 // nanoseconds, offset
-#define HEAD_BYTES_MAX   (2 + VARINT_BYTES_MAX + 2 * TIME_BYTES + 8)
+#define TIME_BYTES     12 // nanoseconds, offset
+#define HEAD_BYTES_MAX (2 + VARINT_BYTES_MAX + 2 * TIME_BYTES + 8)
 
 // ---- encoding ----------------------------------------------------------------------------------
 
@@ -20,17 +19,9 @@ static char *put_be(char *p, uint64_t x, unsigned width)
     return p;
 }
 
-static char *put_varint(char *p, uint64_t x)
-{
-    for (; x >= 0x80; x >>= 7)
-        *p++ = (char)(uint8_t)(x | 0x80);
-    *p++ = (char)x;
-    return p;
-}
-
 static char *put_text(char *p, str s)
 {
-    p = put_varint(p, s.n);
+    p = uvarint_put(p, s.n);
     memcpy(p, s.p, s.n);
     return p + s.n;
 }
@@ -50,7 +41,7 @@ static size_t labels_bytes_max(const struct labels *l)
 
 static char *put_labels(char *p, const struct labels *l)
 {
-    p = put_varint(p, l->count);
+    p = uvarint_put(p, l->count);
     for (uint32_t i = 0; i < l->count; i++)
         p = put_text(put_text(p, labels_name_at(l, i)), labels_value_at(l, i));
     return p;
@@ -72,7 +63,7 @@ void alert_record_encode(const struct alert *a, uint64_t number, struct buf *out
         return;
     *p++ = ALERT_RECORD_VERSION;
     *p++ = a->is_timeout ? FLAG_TIMEOUT : 0;
-    p = put_varint(p, number);
+    p = uvarint_put(p, number);
     p = put_labels(p, a->labels);
     // The end of a peer's alert has been converted to the local clock, and may precede its start.
     // The decoder rejects that, so the start is capped.

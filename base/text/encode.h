@@ -5,5 +5,12 @@
 
 void buf_put_base64(struct buf *b, str bytes); // standard alphabet, padded
 bool base64_decode(str text, struct buf *out);
-bool base16_decode(str text, struct buf *out);   // hexadecimal, in either case
+bool base16_decode(str text, struct buf *out); // hexadecimal, in either case
+
+struct substitutes {
+    const char *of[UINT8_MAX + 1]; // NULL for a byte that stays
+};
+#define HTML_MARKUP ['<'] = "&lt;", ['>'] = "&gt;", ['&'] = "&amp;" // rows of such a table
+
+void buf_put_substituted(struct buf *b, str s, const struct substitutes *table);
 void buf_put_html_escaped(struct buf *b, str s); // Go's html.EscapeString: < > & ' "

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/slack_blocks.h"
 
+#include "base/text/encode.h"
 #include "base/text/unicode.h"
 #include "notify/integrations/slack.h"
 #include "notify/templates/fit.h"
@@ -49,16 +50,8 @@ struct value_context {
 // Slack's markup needs exactly these three characters escaped, and decodes no other entities.
 static void put_escaped(struct buf *out, str text)
 {
-    for (size_t i = 0; i < text.n; i++) {
-        if (text.p[i] == '&')
-            buf_put(out, S("&amp;"));
-        else if (text.p[i] == '<')
-            buf_put(out, S("&lt;"));
-        else if (text.p[i] == '>')
-            buf_put(out, S("&gt;"));
-        else
-            buf_put_c(out, text.p[i]);
-    }
+    static const struct substitutes MARKUP = {{HTML_MARKUP}};
+    buf_put_substituted(out, text, &MARKUP);
 }
 
 static struct texts with_escaping(const struct texts *t)

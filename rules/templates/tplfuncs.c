@@ -245,14 +245,8 @@ static bool fn_title(TPL_ARGS)
 
 static void put_crlf_escaped(struct buf *b, str s)
 {
-    for (size_t i = 0; i < s.n; i++) {
-        if (s.p[i] == '\n')
-            buf_put(b, S("\\n"));
-        else if (s.p[i] == '\r')
-            buf_put(b, S("\\r"));
-        else
-            buf_put_c(b, s.p[i]);
-    }
+    static const struct substitutes LINE_BREAKS = {{['\n'] = "\\n", ['\r'] = "\\r"}};
+    buf_put_substituted(b, s, &LINE_BREAKS);
 }
 
 static void put_json_escaped(struct buf *b, str s)
@@ -278,29 +272,10 @@ static bool fn_quotes_escape(TPL_ARGS) // jsonEscape without the surrounding quo
     return true;
 }
 
-static void put_html_escaped(struct buf *b, str s) // like `html`, but " becomes &quot;
+static void put_html_escaped(struct buf *b, str s)
 {
-    for (size_t i = 0; i < s.n; i++) {
-        switch (s.p[i]) {
-        case '<':
-            buf_put(b, S("&lt;"));
-            break;
-        case '>':
-            buf_put(b, S("&gt;"));
-            break;
-        case '"':
-            buf_put(b, S("&quot;"));
-            break;
-        case '\'':
-            buf_put(b, S("&#39;"));
-            break;
-        case '&':
-            buf_put(b, S("&amp;"));
-            break;
-        default:
-            buf_put_c(b, s.p[i]);
-        }
-    }
+    static const struct substitutes HTML = {{HTML_MARKUP, ['\''] = "&#39;", ['"'] = "&quot;"}};
+    buf_put_substituted(b, s, &HTML);
 }
 
 static bool fn_html_escape(TPL_ARGS)

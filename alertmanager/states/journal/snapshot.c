@@ -4,8 +4,6 @@
 #include "base/text/codec/cursor.h"
 #include "base/text/codec/pb.h"
 
-#define VARINT_BYTES_MAX 10
-
 // Only the first damage is reported, since later errors may be its consequence.
 static void snapshot_note_damage(struct snapshot_report *r, const struct err *err)
 {

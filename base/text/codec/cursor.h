@@ -127,9 +127,18 @@ static inline void buf_put_u64le(struct buf *b, uint64_t x)
     buf_put_be(b, __builtin_bswap64(x), 8);
 }
 
-static inline void buf_put_uvarint(struct buf *b, uint64_t x)
+#define VARINT_BYTES_MAX 10
+
+static inline char *uvarint_put(char *to, uint64_t x) // returns the end of its output
 {
     for (; x >= 0x80; x >>= 7)
-        buf_put_c(b, (char)(uint8_t)(x | 0x80));
-    buf_put_c(b, (char)x);
+        *to++ = (char)(uint8_t)(x | 0x80);
+    *to++ = (char)x;
+    return to;
+}
+
+static inline void buf_put_uvarint(struct buf *b, uint64_t x)
+{
+    char bytes[VARINT_BYTES_MAX];
+    buf_put(b, str_from(bytes, (size_t)(uvarint_put(bytes, x) - bytes)));
 }

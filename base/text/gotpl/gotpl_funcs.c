@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The built-in template functions (upstream: text/template/funcs.go).
 #include "base/core/utf8.h"
+#include "base/text/encode.h"
 #include "base/text/gotpl/gotpl_internal.h"
 #include "base/text/unicode.h"
 #include "base/text/web/url.h"
@@ -194,30 +195,9 @@ static bool fn_printf(TPL_ARGS)
 
 static void put_html_escaped(struct buf *b, str s)
 {
-    for (size_t i = 0; i < s.n; i++) {
-        switch (s.p[i]) {
-        case '\0':
-            buf_put(b, S("\xef\xbf\xbd"));
-            break;
-        case '"':
-            buf_put(b, S("&#34;"));
-            break;
-        case '\'':
-            buf_put(b, S("&#39;"));
-            break;
-        case '&':
-            buf_put(b, S("&amp;"));
-            break;
-        case '<':
-            buf_put(b, S("&lt;"));
-            break;
-        case '>':
-            buf_put(b, S("&gt;"));
-            break;
-        default:
-            buf_put_c(b, s.p[i]);
-        }
-    }
+    static const struct substitutes HTML = {
+        {HTML_MARKUP, ['\''] = "&#39;", ['"'] = "&#34;", ['\0'] = "\xef\xbf\xbd"}};
+    buf_put_substituted(b, s, &HTML);
 }
 
 static void put_js_ascii(struct buf *b, char c)
