@@ -11,9 +11,8 @@ enum {
     FLAG_REMEMBERED = 2,
     FLAG_EXPIRED = 4,
     FLAG_RESOLUTION = 8, // the times of a resolution follow
-    // 16 is written by earlier releases only
     FLAG_ROLLOUT = 32,
-    FLAGS_KNOWN = 63,
+    FLAGS_KNOWN = 47,
 };
 
 // ---- encoding ----------------------------------------------------------------------------------
@@ -53,8 +52,7 @@ void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct b
         put_time(out, h->resolution_seen_at);
         put_time(out, 0); // unused
     }
-    // The record's `number` field carries the recipients hash. Earlier releases ignore that field
-    // when it comes from a peer.
+    // The record's `number` field carries the recipients hash.
     alert_record_encode(&posted, r->recipients, out);
 }
 

@@ -27,8 +27,6 @@ struct alert_replica {
     time_ns changed_at; // set by decoding: alert_changed_at, by the sending peer's clock
 };
 
-#define RECIPIENTS_NOT_SENT 0 // `recipients` in records from releases that lack this hash
-
 void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct buf *out);
 
 struct alert_replica_reader {

@@ -169,8 +169,7 @@ static bool read_feature_failure(struct client_call *call, const struct http_res
                 STR(json_str(v)));
     else if (r->status == 404)
         err_set(&call->err, ERR_UNSUPPORTED,
-                "this Alertmanager has no %s: upstream and Tocsin 0.1 lack the feature",
-                op->feature);
+                "this Alertmanager has no %s: upstream lacks the feature", op->feature);
     return call->err.code != ERR_NONE;
 }
 

@@ -124,7 +124,7 @@ static bool note_missing_history(struct differ *d, const struct err *why, struct
         return err_set(err, why->code, "cannot read the history: %.*s", STR(err_str(why)));
     buf_put(notes, S("Warning: only the current alerts are compared: "));
     if (why->code == ERR_UNSUPPORTED)
-        buf_put(notes, S("upstream and older Tocsin releases cannot list past alerts"));
+        buf_put(notes, S("upstream cannot list past alerts"));
     else
         buf_put_without_controls(notes, err_str(why), CONTROLS_ONE_LINE);
     buf_put(notes, S(".\n"));

@@ -53,7 +53,7 @@ static double overlay_digest_of(const json *peer)
     return json_number(member(member(member(peer, "says"), "overlaySilences"), "digest"));
 }
 
-// Upstream and older peers report no digest. The overlay's silences are listed last.
+// Upstream's peers report no digest. The overlay's silences are listed last.
 static void warn_of_peers(struct client *client, const struct json_list *silences)
 {
     struct client_call call = {.op = CLIENT_GET_MEMBERS};
@@ -69,7 +69,7 @@ static void warn_of_peers(struct client *client, const struct json_list *silence
         struct buf *notes = &client->t->notes;
         buf_put(notes, S("Warning: peer "));
         buf_put_without_controls(notes, member_text(peer, "name"), CONTROLS_ONE_LINE);
-        buf_put(notes, S(" may notify despite the overlay's silences: it is upstream, older or "
+        buf_put(notes, S(" may notify despite the overlay's silences: it is upstream or "
                          "unreachable, or has other entries.\n"));
     }
 }

@@ -172,13 +172,8 @@ bool cmd_why(struct amtool *t, struct err *err)
     struct output o = output_of(t);
     struct json_list groups = json_list_of(call.value, &t->mem);
     struct client_call why = {.op = CLIENT_GET_WHY, .query = call.query};
-    if (o.kind != OUTPUT_JSON && !client_do(&client, &why, err)) {
-        if (why.status != 404)
-            return false;
-        *err = (struct err)ERR_INIT;
-        buf_put(&t->notes, S("Warning: this older Alertmanager only lists the groups that such an "
-                             "alert could be in.\n"));
-    }
+    if (o.kind != OUTPUT_JSON && !client_do(&client, &why, err))
+        return false;
     if (why.value)
         put_why(t, why.value, groups);
     else

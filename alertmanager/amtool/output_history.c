@@ -276,11 +276,8 @@ static void put_noisiest(struct buf *out, const struct output *o, str titles, co
                         seconds > 0 ? DUR_SECONDS(MIN(seconds, dur_to_seconds(TIME_MAX) - 1)) : 0);
             buf_put_c(&text, '\t');
         }
-        buf_printf(&text, "%.0f\t%.0f", json_number(member(v, "delivered")),
-                   json_number(member(v, "failed")));
-        if (member(v, "pages")) // Tocsin 0.2 does not count them
-            buf_printf(&text, "\t%.0f", json_number(member(v, "pages")));
-        buf_put_c(&text, '\n');
+        buf_printf(&text, "%.0f\t%.0f\t%.0f\n", json_number(member(v, "delivered")),
+                   json_number(member(v, "failed")), json_number(member(v, "pages")));
     }
     cells_put_table(out, o, buf_str(&text));
 }

@@ -81,7 +81,7 @@ export function peerWarning() {
     const { unsupportedPeers = [], unreachablePeers = [] } = server.pulse ?? {};
     const unsupported = unsupportedPeers.filter((name) => !unreachablePeers.includes(name));
     const reasons = [
-        unsupported.length > 0 && `${unsupported.join(", ")} (upstream or an older version, without acknowledgements)`,
+        unsupported.length > 0 && `${unsupported.join(", ")} (upstream, without acknowledgements)`,
         unreachablePeers.length > 0 && `${unreachablePeers.join(", ")} (unreachable)`].filter(Boolean);
     return reasons.length ? `Repeats and escalations may still come from ${reasons.join(" and ")}.` : "";
 }

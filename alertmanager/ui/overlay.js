@@ -45,6 +45,6 @@ export class PeerCheck {
         const peers = this.cluster.value?.members ?? [], own = peers.find((m) => m.isSelf)?.says?.overlaySilences;
         const names = peers.filter((m) => m.says?.overlaySilences?.digest !== own?.digest).map((m) => m.name).join(", ");
         return names && h("p.marked.caveat", null, shape("warning"), h("span", null,
-            `The overlay's silences may not apply on ${names} (upstream, an older version, unreachable, or with other entries).`));
+            `The overlay's silences may not apply on ${names} (upstream, unreachable, or with other entries).`));
     }
 }

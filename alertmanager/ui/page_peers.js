@@ -32,7 +32,7 @@ const ASPECTS = [
     { title: "Silences", of: (s) => s.silences,
         advice: "Silences spread within seconds. If this lasts, gossip does not get through." },
     { title: "Overlay silences", of: (s) => s.overlaySilences ?? { count: 0, digest: 0 },
-        advice: "Each peer obeys only its own overlay's silences, and an older version obeys none." },
+        advice: "Each peer obeys only its own overlay's silences, and upstream's peers obey none." },
     { title: "Acknowledgements", of: (s) => s.acknowledgements,
         advice: "A peer that lacks an acknowledgement still sends repeats and escalations." },
     { title: "Peers", of: (s) => s.members, advice: "Peers that do not see each other may send duplicate notifications." },
@@ -82,7 +82,7 @@ function findings({ members, absent }, aspects) {
         ...absent.map(({ name, cause }) => [`${name} is missing`, cause]),
         [claim([...odd], "differs in " + what, "differ in " + what), ...differing.map((aspect) => aspect.advice)],
         [claim(members.filter((m) => !m.says).map((m) => m.name), "does not respond", "do not respond"),
-            "Such a peer is unreachable, upstream, or an older version. Its state is not known."],
+            "Such a peer is unreachable, or runs upstream. Its state is not known."],
     ].filter(([title]) => title);
 }
 

@@ -3,12 +3,7 @@
 
 #include "base/text/codec/pb_wire.h"
 
-enum { KEY = 1, STATE = 2, FAILURES = 3, FILTER = 5 }; // protobuf field numbers
-
-// A peer of an earlier release waits for a claim only if the claim's Bloom filter contains the
-// alerts that this peer wants to send. Every claim therefore carries a filter that matches
-// everything.
-#define FILTER_OF_ALL S("\xff\xff\xff\xff\xff\xff\xff\xff")
+enum { KEY = 1, STATE = 2, FAILURES = 3 }; // protobuf field numbers
 
 static void put_number(struct buf *out, unsigned field, uint64_t value)
 {
@@ -23,10 +18,8 @@ void claim_record_put(struct buf *out, const struct claim_record *r)
     buf_put_uvarint(out, PB_TAG(KEY, PB_FIXED64));
     buf_put_u64le(out, r->key);
     put_number(out, STATE, r->state);
-    if (r->state == CLAIM_RELEASED)
-        return;
-    put_number(out, FAILURES, r->failures);
-    pb_put_value(out, PB_TAG(FILTER, PB_BYTES), FILTER_OF_ALL);
+    if (r->state != CLAIM_RELEASED)
+        put_number(out, FAILURES, r->failures);
 }
 
 bool claim_record_read(str bytes, struct claim_record *ret)

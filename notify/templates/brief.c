@@ -505,7 +505,7 @@ static str silence_filter(const struct maker *m)
 }
 
 // Returns a link to a page of the web UI, or nothing if the link is too long. A login proxy loses
-// the fragment, so the query parameter `param` repeats the filter. A peer of 0.5.0 reads only the
+// the fragment, so the query parameter `param` repeats the filter. Upstream's peers read only the
 // fragment. `param` is NULL for a shorter link that does not survive a login.
 static str filter_url(const struct maker *m, const char *page, const char *param, str filter)
 {

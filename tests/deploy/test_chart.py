@@ -13,7 +13,7 @@ import unittest.mock
 
 import yaml
 
-from deploying import ROOT, manual_files, require, run
+from deploying import LAST_RELEASE, ROOT, manual_files, require, run
 from harness import Failure, World
 
 REQUIRED = ["alertmanager.configSecret=own", "vmalert.datasourceURL=http://source"]
@@ -252,11 +252,11 @@ class Chart(unittest.TestCase):
                                     {"alertmanager": {"webTLS": True}},
                                     {"alertmanager": {"configSecret": "x"}}, {"vmalert": {"shardReplicationFactor": 7}}])
 
-    def test_a_release_of_0_2_0_upgrades_in_place(self):
+    def test_the_last_release_upgrades_in_place(self):
         """With --reuse-values, Helm uses the old chart's defaults. Selectors and claims cannot be changed."""
         copy = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "chart"
         shutil.copytree(ROOT / "docker/chart", copy)
-        shutil.copy(ROOT / "tests/deploy/values-0.2.0.yaml", copy / "values.yaml")
+        (copy / "values.yaml").write_text(run("git", "show", f"{LAST_RELEASE}:docker/chart/values.yaml"))
         settings = [*REQUIRED, "vmalert.persistence.enabled=true"]
         old, new = render(*settings, chart=copy), render(*settings)
         self.assertEqual(old.keys(), new.keys())
@@ -266,7 +266,7 @@ class Chart(unittest.TestCase):
             self.assertEqual((spec["selector"], spec["serviceName"], spec["volumeClaimTemplates"][0]["metadata"]),
                              ({"matchLabels": {"app": name}}, name, {"name": claim}))
 
-    def test_mistakes_that_0_2_0_accepted_only_warn(self):
+    def test_harmless_mistakes_only_warn(self):
         good = [REQUIRED[1], "alertmanager.config=x", "vmalert.remoteWriteURL="]
         self.assertNotIn("WARNING", template(*good, r"vmalert.rules.a\.yml.groups=record"))
         self.assertRegex(template(*good, r"vmalert.rules.a\.yml.groups[0].rules[0].record=x"), "# WARNING: .*a.yml.*recording")
@@ -337,9 +337,8 @@ class Chart(unittest.TestCase):
 
     def test_strict_files_are_the_default(self):
         for settings, expected in (
-                ([], [0, 1, 1]), (["image.tag=0.2.1"], [0, 0, 0]), (["image.tag=0.2.10"], [0, 1, 1]),
+                ([], [0, 1, 1]),
                 (["alertmanager.strictFiles=false"], [-1, 0, 1]), (["vmalert.strictFiles=false"], [0, 1, 0]),
-                (["alertmanager.strictFiles=false", "image.tag=0.2.1"], [0, 0, 0]),
                 (["alertmanager.strictFiles=false", "alertmanager.extraArgs={--no-config.strict-files}"], [-1, 0, 1]),
                 (["alertmanager.extraArgs={--config.strict-files}"], [1, 1, 1]),
                 (["alertmanager.extraArgs={--shadow.of=http://a}"], [0, 0, 1]),

@@ -21,7 +21,7 @@ ROUTES = {"alertmanager": "9093/-/ready", "vmalert": "8880/-/ready"}
 CONFIGURATIONS = {"alertmanager": "/etc/alertmanager/alertmanager.yml", "vmalert": "/etc/vmalert/first.yml"}
 LISTEN_FLAGS = {"alertmanager": "--web.listen-address=10.0.0.2:9093", "vmalert": "-httpListenAddr=10.0.0.2:8880"}
 OPEN_PORTS = {"tcp 9093", "tcp 9094", "udp 9094", "tcp 8880"}
-LAST_RELEASE_WITH_OPEN_PORTS = "6c9f68c"  # 0.5.0
+LAST_RELEASE_WITH_OPEN_PORTS = "b4a446b0"  # 0.5.0
 GUIDE = (ROOT / "docs/guides/install.md").read_text()
 VERSION = re.findall(r'TOCSIN_VERSION "(.*)"', (ROOT / "base/core/version.h").read_text())[0]
 MAINTAINER = 'The "Example" Team <packages@debian.example.org>'

@@ -11,7 +11,6 @@ import urllib.parse
 import browser
 from harness import Process, World, am_config, free_port, request, wait_for
 
-MOVED = pathlib.Path(__file__).parents[2] / "base/manual/moved.txt"
 DOCS = pathlib.Path(__file__).parents[2] / "docs"
 USERS = "basic_auth_users: {me: '$2b$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW'}\n"  # secret
 
@@ -67,28 +66,6 @@ class Manual(unittest.TestCase):
                 self.assertEqual(re.findall(r'href="([^"]*)" aria-current', sidebar), [root + path])
                 [opened] = re.findall(r"<details open>.*?</details>", sidebar, re.DOTALL)
                 self.assertIn("aria-current", opened)
-
-    @unittest.skipUnless(browser.is_installed(), "chromium is not installed")
-    def test_a_former_link_leads_to_the_present_page(self):
-        moved = dict(line.split() for line in MOVED.read_text().splitlines() if not line.startswith("#"))
-        with World() as world, browser.Browser() as chromium:
-            am = alertmanager(world).start()
-            for former, present in moved.items():
-                page = request("GET", am.address, "/am/manual/" + former.partition("#")[0]).text
-                self.assertIn(f'{present}"', page)
-                path, _, anchor = moved.get(present, present).partition("#")
-                page = request("GET", am.address, "/am/manual/" + path).text
-                self.assertIn(f' id="{anchor}"' if anchor else "<main", page, present)
-            root = f"http://{am.address}/am/manual/"
-            for former, present in (("routing.md", "guides/routing.md"),
-                                    ("memory.md#sizing", "guides/sizing.md#sizing"),
-                                    ("alert-state.md#restarts", "guides/rules.md#restarts"),
-                                    ("reference/fallback.md", "guides/on-call.md#fallback"),
-                                    ("wire/gossip.md#updates", "internals/wire/gossip.md#updates")):
-                chromium.open(root + former).wait(f"location.href === '{root + present}'")
-            page = chromium.open(root + "guides/delivery.md#with-faults")
-            shown = "[...document.querySelectorAll('aside a')].filter((a) => a.checkVisibility()).map((a) => a.href).join()"
-            page.wait(f"{shown} === '{root}performance.md#with-faults'")
 
 
 @unittest.skipUnless(shutil.which("cmark-gfm") and browser.is_installed(), "cmark-gfm or chromium is not installed")

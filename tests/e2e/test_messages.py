@@ -210,7 +210,7 @@ class Messages(unittest.TestCase):
             r'{alertname=~"PaymentErrors|Disk\\.Full",cluster="prod-eu",service="billing",severity=~"warning|critical"}'])
 
     def filters(self, link):
-        """A login keeps only the query, and a peer of 0.5.0 reads only the fragment."""
+        """A login keeps only the query, and upstream's web UI reads only the fragment."""
         url = urllib.parse.urlsplit(link)
         return [value for text in (url.query, url.fragment.partition("?")[2]) for _, value in urllib.parse.parse_qsl(text)]
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The flags, routes, metrics and exit codes of every release still exist.
+"""The flags, routes, metrics and exit codes of every release since 0.5.0 still exist.
 
 released.txt has the names that each release has added to its reference. The other tests of this directory compare today's
 reference with the programs. `test_released.py --record VERSION [COMMIT]` appends a release.
@@ -26,7 +26,7 @@ FILES = {
     "rules.yml": "groups: [{name: g, rules: [{alert: A, expr: up == 0}]}]",
     "bad-rules.yml": "groups: [{name: g, rules: [{alert: A, expr: up ==}]}]",
 }
-EXIT_CODES = {  # as 0.2.1 has them
+EXIT_CODES = {
     "alertmanager --version": 0,
     "alertmanager --unknown": 1,
     "alertmanager --config.file=bad.yml --cluster.listen-address= --web.listen-address=127.0.0.1:0": 1,

@@ -134,17 +134,6 @@ def check_messages() -> Iterator[str]:
                     yield f"{source.relative_to(ROOT)}: the manual has no {link}"
 
 
-def check_moved() -> Iterator[str]:
-    """Each line of moved.txt leads to a page or section that exists, and hides none."""
-    text = (ROOT / "base/manual/moved.txt").read_text(encoding="utf-8")
-    moved = dict(line.split() for line in text.splitlines() if not line.startswith("#"))
-    for former, present in moved.items():
-        if exists(former):
-            yield f"base/manual/moved.txt: {former} has not moved"
-        if not exists(moved.get(present, present)):
-            yield f"base/manual/moved.txt: the manual has no {present}"
-
-
 def check_index(pages: list[pathlib.Path]) -> Iterator[str]:
     indexes = [page for page in pages if page.name == "README.md"]
     listed = {target for index in indexes for _, _, target, _ in links(index)}
@@ -182,7 +171,7 @@ def main() -> int:
     beside_tests = [*ROOT.glob("tests/README.md"), *sorted(ROOT.glob("tests/*/README.md"))]
     pages = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *beside_tests, *manual]
     problems = [problem for page in pages for check in (check_links, check_vocabulary) for problem in check(page)]
-    problems += [*check_index(manual), *check_moved(), *check_guarantees(), *check_comments(), *check_messages()]
+    problems += [*check_index(manual), *check_guarantees(), *check_comments(), *check_messages()]
     print(*problems, f"{len(pages)} pages, {len(problems)} problems", sep="\n")
     return 1 if problems else 0
 

@@ -120,7 +120,7 @@ static void fetch_send(struct fetch *f)
         .url = buf_str(&url),
         .body = buf_str(&body),
         .timeout = f->handover->opt.timeout,
-        // Members of older releases ignore max_bytes, so a larger response is accepted.
+        // A response can exceed max_bytes, because each rule gets at least 4 KiB.
         .response_bytes_max = MIN(2 * bytes_max, RESPONSE_BYTES_MAX),
     };
     f->call = roster_request(take(&f->peer), request, on_response, f);

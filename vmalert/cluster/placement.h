@@ -28,7 +28,7 @@ struct candidates {
     uint64_t by_health[HEALTH_COUNT]; // each candidate is in exactly one of these sets
     uint64_t evaluating;
     uint64_t tested; // members whose health is known, not presumed
-    // Members of older releases or not seen yet; they are never chosen as substitutes.
+    // Members that have not been seen yet; they are never chosen as substitutes.
     uint64_t fixed;
 };
 

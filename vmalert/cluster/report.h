@@ -10,19 +10,13 @@
 #define CLUSTER_NUMBERS_MAX 64
 #define REPORT_BYTES_MAX    ((size_t)64 << 20) // enough for 1.7 million groups
 
-enum report_format {
-    REPORT_FORMAT_1 = 1, // only keys and flags; members that use this format ignore health
-    REPORT_FORMAT_2,
-};
-
 enum report_flag {
-    REPORT_KNOWN = 1,      // the member's files have the group
-    REPORT_ACTIVE = 2,     // the member evaluates it, or starts to within an interval
-    REPORT_OFFERED = 4,    // the member evaluates it, but wants to hand it over to its owners
-    REPORT_EVALUATED = 8,  // the member has evaluated it at least once
-    REPORT_RESPONDED = 16, // evaluated, and the datasource responds
-    REPORT_TAKEN = 32,     // the member has fetched the alerts of all members that offer it
-    REPORT_TESTED = 64,    // the member's health for it is known, not presumed
+    REPORT_KNOWN = 1,     // the member's files have the group
+    REPORT_ACTIVE = 2,    // the member evaluates it, or starts to within an interval
+    REPORT_OFFERED = 4,   // the member evaluates it, but wants to hand it over to its owners
+    REPORT_EVALUATED = 8, // the member has evaluated it at least once
+    REPORT_TAKEN = 32,    // the member has fetched the alerts of all members that offer it
+    REPORT_TESTED = 64,   // the member's health for it is known, not presumed
 };
 
 struct report_group {
@@ -36,7 +30,6 @@ struct report_group {
 };
 
 struct report {
-    enum report_format format;
     uint64_t life;                   // a random ID of the member's process; 0: no report yet
     uint8_t number, count, replicas; // count is 0 if the member chooses its own number
     bool is_leaving;
@@ -44,7 +37,7 @@ struct report {
     uint64_t files_sum;  // hash of the groups' keys and checksums
     uint64_t groups_sum;
     struct buf groups;         // encoded, sorted by key
-    struct report_name *names; // an index by name, for peers' reports; NULL in format 1
+    struct report_name *names; // an index by name, for peers' reports
 };
 
 void report_done(struct report *r);
@@ -78,7 +71,6 @@ struct report_group report_find_rekeyed(const struct report *r, const struct rep
 
 // Encodes the report. The groups are omitted if their checksum equals `known_sum`, since the
 // requester has them already.
-void report_put(const struct report *r, enum report_format format, uint64_t known_sum,
-                struct buf *out);
+void report_put(const struct report *r, uint64_t known_sum, struct buf *out);
 // Updates *r from an encoded report. On error (ERR_SYNTAX), *r is unchanged.
 bool report_read(struct report *r, str bytes, struct err *err);

@@ -64,8 +64,7 @@ static void compare_files(struct peer *p)
 {
     const struct roster *r = p->roster;
     const struct report *own = r->opt.own;
-    bool are_comparable = p->report.format != REPORT_FORMAT_1 && report_is_sealed(own);
-    if (p->state != PEER_PRESENT || !are_comparable || p->report.files_sum == own->files_sum)
+    if (p->state != PEER_PRESENT || !report_is_sealed(own) || p->report.files_sum == own->files_sum)
         p->same_files_at = env_mono(r->env);
     p->has_other_files = env_mono(r->env) - p->same_files_at > r->opt.timeout;
 }
@@ -140,7 +139,7 @@ static void poll_peer(void *owner)
     struct peer *p = owner;
     const struct roster *r = p->roster;
     defer(buf_done) struct buf path = {0};
-    buf_printf(&path, ROSTER_REPORT_PATH "?format=%d&known=", REPORT_FORMAT_2);
+    buf_put(&path, S(ROSTER_REPORT_PATH "?format=2&known=")); // 0.5.0 needs the format
     buf_put_u64(&path, p->report.groups_sum);
     if (!r->opt.own->is_leaving) {
         buf_put(&path, S("&life="));

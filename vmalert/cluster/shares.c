@@ -150,8 +150,7 @@ struct shares *shares_new(const struct shares_options *opt)
     dur_ns poll_interval = opt->timeout / ROSTER_POLLS;
     s->env = opt->hub->from.env;
     s->opt = *opt;
-    s->own = (struct report){.format = REPORT_FORMAT_2,
-                             .life = env_random(s->env) | 1,
+    s->own = (struct report){.life = env_random(s->env) | 1,
                              .number = opt->number,
                              .count = opt->count,
                              .replicas = opt->replicas,
@@ -219,9 +218,8 @@ struct shares_stats shares_stats(const struct shares *s)
     };
 }
 
-bool shares_put_report(const struct shares *s, enum report_format format, uint64_t known_sum,
-                       struct buf *out)
+bool shares_put_report(const struct shares *s, uint64_t known_sum, struct buf *out)
 {
-    report_put(&s->own, format, known_sum, out);
+    report_put(&s->own, known_sum, out);
     return report_is_sealed(&s->own);
 }

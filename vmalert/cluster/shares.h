@@ -80,6 +80,5 @@ const struct peer *shares_find_evaluator(const struct shares *s, const struct gr
 
 // These write the responses to other members. shares_put_report returns false if there are no
 // groups yet.
-bool shares_put_report(const struct shares *s, enum report_format format, uint64_t known_sum,
-                       struct buf *out);
+bool shares_put_report(const struct shares *s, uint64_t known_sum, struct buf *out);
 void shares_put_states(const struct shares *s, str keys, size_t bytes_max, struct buf *out);

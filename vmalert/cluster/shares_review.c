@@ -78,7 +78,6 @@ static void add_peer(struct view *v, const struct share *share, const struct pee
         add_candidate(&v->candidates, bit, &g);
     if (g.flags & REPORT_ACTIVE)
         add_evaluator(v, share, &(struct evaluator){p, g});
-    v->candidates.fixed |= p->report.format == REPORT_FORMAT_1 ? bit : 0;
     v->staying |= g.flags && !p->report.is_leaving ? bit : 0;
     v->taken |= (g.flags & REPORT_TAKEN) && (g.taken_from & own_bit) ? bit : 0;
     v->proven |= (g.flags & proof) == proof ? bit : 0;
@@ -128,9 +127,7 @@ static void assess(struct share *share, const struct review *r)
     bool is_tested = source != SOURCE_UNTESTED && notifiers != NOTIFIERS_UNTESTED;
     share->own.health = health_of(source, notifiers, !g->is_resting);
     share->own.flags = REPORT_KNOWN | (g->is_resting ? 0 : REPORT_ACTIVE) |
-                       (is_evaluated ? REPORT_EVALUATED : 0) |
-                       (is_evaluated && source > SOURCE_FAILING ? REPORT_RESPONDED : 0) |
-                       (is_tested ? REPORT_TESTED : 0);
+                       (is_evaluated ? REPORT_EVALUATED : 0) | (is_tested ? REPORT_TESTED : 0);
 }
 
 // Returns the group's owners as they would be if this member reported `own`. Another member with

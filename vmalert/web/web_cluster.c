@@ -24,14 +24,12 @@ void web_cluster_report(struct vmalert *v, struct http_exchange *x)
 {
     defer(buf_done) struct buf out = {0};
     struct url_params params;
-    uint64_t format = REPORT_FORMAT_1, known = 0, life = 0;
+    uint64_t known = 0, life = 0;
     web_read_params(x, &params);
     str_to_u64(url_param_first(&params, S("known"), NULL), &known);
-    str_to_u64(url_param_first(&params, S("format"), NULL), &format);
     if (v->shares && str_to_u64(url_param_first(&params, S("life"), NULL), &life))
         roster_note_caller(shares_roster(v->shares), life);
-    enum report_format newest = format < REPORT_FORMAT_2 ? REPORT_FORMAT_1 : REPORT_FORMAT_2;
-    bool is_member = v->shares && shares_put_report(v->shares, newest, known, &out);
+    bool is_member = v->shares && shares_put_report(v->shares, known, &out);
     reply_bytes(v, x, is_member, buf_str(&out));
 }
 

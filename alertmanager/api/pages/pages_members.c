@@ -75,7 +75,7 @@ static void put_peer_status(struct json_writer *w, const struct pages *p, struct
 }
 
 // Adds `host` to a complete response: as the last member of an object, or in a last item of the
-// list of decisions. That item has no decisions, so the pages of Tocsin 0.5.0 show nothing for it.
+// list of decisions. That item has no decisions, so the pages show nothing for it.
 static void add_host(struct buf *text, const struct am *am, struct arena *mem)
 {
     if (text->n == 0 || !am->cluster || am->opt.cluster_name.n)

@@ -27,7 +27,7 @@ and ConfigMaps in extraManifests, and empty directories for volumes of other kin
 no priority class, and a service account only if that exists outside the release.
 */}}
 {{- define "tocsin.check" -}}
-{{- if dig "check" "enabled" true (get .root.Values .program) -}}
+{{- if (get .root.Values .program).check.enabled -}}
 {{- $values := get .root.Values .program | deepCopy -}}
 {{- $name := print (include "tocsin.name" .) "-check" -}}
 {{- $component := dict "app.kubernetes.io/component" "check" -}}

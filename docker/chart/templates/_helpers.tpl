@@ -3,14 +3,14 @@
 {{/*
 Helpers for one program take (dict "root" $ "program" "vmalert").
 
-`helm upgrade --reuse-values` keeps the defaults of the installed chart, so every value that 0.2.0 lacks may be absent.
+`helm upgrade --reuse-values` keeps the defaults of the installed chart, so a value that the last release lacks may be absent.
 */}}
 
 {{/* "true" or nothing. */}}
 {{- define "tocsin.isEnabled" -}}
 {{- /* The templates rely on `and` stopping at its first false argument. Only an older Helm goes on to this failure. */ -}}
 {{- $_ := and false (fail "this chart needs Helm 3.10 or later") -}}
-{{ if and (ne (toString .root.Values.enabled) "false") (dig "enabled" true (get .root.Values .program)) }}true{{ end }}
+{{ if and (ne (toString .root.Values.enabled) "false") (get .root.Values .program).enabled }}true{{ end }}
 {{- end }}
 
 {{/* Also takes "flag", a regular expression. Gives the last value that extraArgs has for it: "true" for a bare flag, nothing if it is absent or false. */}}
@@ -24,16 +24,6 @@ Helpers for one program take (dict "root" $ "program" "vmalert").
 {{- if regexMatch (printf "^--?%s=" $.flag) . }}{{ $value = regexReplaceAll "^[^=]*=" . "" }}{{ end -}}
 {{- end -}}
 {{ if ne $value "false" }}{{ $value }}{{ end }}
-{{- end }}
-
-{{/* "true" or nothing. The images of 0.2 lack the flags. */}}
-{{- define "tocsin.hasStrictFlags" -}}
-{{ if not (toString .root.Values.image.tag | regexMatch `(^|-tocsin\.)0\.2\.[01]\b`) }}true{{ end }}
-{{- end }}
-
-{{/* "true" or nothing. */}}
-{{- define "tocsin.wantsStrictFiles" -}}
-{{ if dig "strictFiles" true (get .root.Values .program) }}{{ include "tocsin.hasStrictFlags" . }}{{ end }}
 {{- end }}
 
 {{/* Takes the root. Helm says "default" if it is given no namespace; the objects then go wherever they are applied. */}}
@@ -68,7 +58,7 @@ Helpers for one program take (dict "root" $ "program" "vmalert").
 {{- $values := get .root.Values .program -}}
 {{- if $values.externalURL -}}
 {{ $values.externalURL }}
-{{- else if and (dig "ingress" "enabled" false $values) $values.ingress.hosts (not (hasPrefix "*" (first $values.ingress.hosts))) -}}
+{{- else if and $values.ingress.enabled $values.ingress.hosts (not (hasPrefix "*" (first $values.ingress.hosts))) -}}
 {{ if $values.ingress.tls }}https{{ else }}http{{ end }}://{{ first $values.ingress.hosts }}
 {{- regexFind `^[\w/~-]*` (default "" $values.ingress.path) | trimSuffix "/" -}}
 {{- else -}}
@@ -282,7 +272,7 @@ spec:
   selector: {app: {{ $name }}}
   ports:
   - {name: web, port: {{ include "tocsin.port" . }}, targetPort: web{{ with $service.nodePort }}, nodePort: {{ . }}{{ end }}}
-{{- if dig "ingress" "enabled" false $values }}
+{{- if $values.ingress.enabled }}
 {{- $ingress := $values.ingress }}
 ---
 apiVersion: networking.k8s.io/v1

@@ -42,7 +42,7 @@ web={{ squote $web }}; [ -s "$web" ] || web=; /bin/amtool check-access --web.con
 {{- if include "tocsin.overlay" . }}
 - --config.overlay-file=/etc/overlay/overlay.yml
 {{- end }}
-{{- if and (include "tocsin.hasStrictFlags" .) (not (include "tocsin.wantsStrictFiles" .)) (not (include "tocsin.ownStrictFlag" .)) }}
+{{- if not (or $values.strictFiles (include "tocsin.ownStrictFlag" .)) }}
 - --no-config.strict-files
 {{- end }}
 - --storage.path=/alertmanager
@@ -74,7 +74,7 @@ web={{ squote $web }}; [ -s "$web" ] || web=; /bin/amtool check-access --web.con
 {{- $args := .root.Values.alertmanager.extraArgs -}}
 {{- $features := list -}}
 {{- range list "classic-mode" "utf8-strict-mode" }}{{ if contains . (join " " $args) }}{{ $features = append $features . }}{{ end }}{{ end -}}
-{{- $isStrict := include "tocsin.wantsStrictFiles" . -}}
+{{- $isStrict := .root.Values.alertmanager.strictFiles -}}
 {{- with include "tocsin.ownStrictFlag" . }}{{ $isStrict = not (regexMatch `^--no-|=[fF0]` .) }}{{ end -}}
 {{- /* A shadow uses no receiver's files. */ -}}
 {{- if include "tocsin.extraArg" (merge (dict "flag" `shadow\.of`) .) }}{{ $isStrict = false }}{{ end -}}
@@ -120,7 +120,7 @@ volumeMounts:
 {{- $access := include "tocsin.access" $self | b64enc -}}
 {{- if $access }}{{ include "tocsin.checkAccessFlags" $self }}{{ end -}}
 {{- $chooser := dict -}}
-{{- if and $values.config (dig "check" "enabled" true $values) }}{{ $chooser = include "tocsin.chooseConfig" $self | fromYaml }}{{ end -}}
+{{- if and $values.config $values.check.enabled }}{{ $chooser = include "tocsin.chooseConfig" $self | fromYaml }}{{ end -}}
 {{- $data := dict -}}
 {{- if $values.config }}
 {{- $files := merge (dict "alertmanager.yml" (include "tocsin.text" $values.config)) $values.files -}}

@@ -74,7 +74,7 @@ spec:
         {{- if $values.skipInvalidFiles }}
         - -rule.skipInvalidFiles
         {{- end }}
-        {{- if include "tocsin.wantsStrictFiles" $self }}
+        {{- if $values.strictFiles }}
         - -strictFiles
         {{- end }}
         - -configCheckInterval=30s

@@ -134,9 +134,9 @@ static void the_http_settings_come_from_a_file(void **state)
 static void answer_nothing_found(struct tool_world *w, const struct tool_request *r,
                                  struct http_response *response)
 {
-    w->fake.mono += DUR_SECONDS(3);                              // as long as an answer takes
-    response->status = str_ends(r->path, S("/why")) ? 404 : 200; // as from Tocsin 0.2
-    response->body = S("[]");
+    w->fake.mono += DUR_SECONDS(3); // as long as an answer takes
+    response->status = 200;
+    response->body = str_ends(r->path, S("/why")) ? S("{\"alerts\":[]}") : S("[]");
 }
 
 static void all_requests_share_the_deadline(void **state)

@@ -320,7 +320,7 @@ static void many_share_few_messages(void **state)
         assert_int_equal(claim_take(&claims[i]), 0);
     }
     pass(&c, CLAIM_SPREAD);
-    assert_in_range(c.messages, 50, 150);
+    assert_in_range(c.messages, 25, 75);
     assert_in_range(c.longest, 500, CLAIM_MESSAGE_BYTES + 16);
     assert_int_equal(c.members[1].claims.others.count, ARRAY_LEN(claims));
     for (int i = 0; i < 20; i++) { // beyond the limit they are dropped, and counted
