@@ -23,9 +23,8 @@ struct env_uv_options {
     uint32_t http_loops;         // event loops that serve HTTP, including this one; 0: 1
     uint32_t http_per_queue_max; // requests in flight per requester and origin; 0: 64
     uint32_t http_in_flight_max; // requests in flight in total; 0: 4096
-    // NULL: /etc/resolv.conf. The hosts file and nsswitch.conf are read from the same directory.
-    const char *resolv_conf;
-    uint16_t dns_port; // the port of the name servers; 0: 53
+    const char *resolv_conf;     // NULL: /etc/resolv.conf
+    uint16_t dns_port;           // the port of the name servers; 0: 53
     // Called once per loop iteration with the time that the loop was busy. May be NULL.
     void (*on_iteration)(void *owner, dur_ns busy);
     void *owner;

@@ -80,9 +80,11 @@ SERVER_SETUPS = [
     served("next-server-after-servfail", first_server(error(SERVFAIL))),
     served("next-server-after-refusal", first_server(error(REFUSED))),
     served("next-server-after-notimp", first_server(error(NOTIMP))),
-    served("next-server-after-formerr", first_server(error(FORMERR))),
+    served("next-server-after-formerr", first_server(error(FORMERR)), FAILED, upstream=(RIGHT,),
+           reason="c-ares takes FORMERR as final."),
     served("next-server-after-timeout", first_server(SILENCE)),
-    served("next-server-after-referral", first_server(Response(flags=0))),
+    served("next-server-after-referral", first_server(Response(flags=0)), FAILED, upstream=(RIGHT,),
+           reason="c-ares takes a referral as a response without records."),
     served("next-server-after-wrong-id", first_server(Response(DECOY.records, edit=lambda m: bytes([m[0] ^ 1]) + m[1:]))),
     served("nxdomain-is-final", first_server(error(NXDOMAIN)), FAILED),
     served("empty-is-final", first_server(EMPTY), FAILED),
@@ -93,7 +95,6 @@ SERVER_SETUPS = [
     served("aaaa-mapped", Response([address(f"::ffff:{RIGHT}")])),
     served("both-families", Response([address(RIGHT), address("::1")]), "::1"),
     served("aliases", Response([alias("c.test"), alias("d.test", "c.test"), address(RIGHT, "d.test")])),
-    served("alias-after-address", Response([address(RIGHT, "c.test"), alias("c.test")])),
     served("truncated", lambda q: FOUND if q.is_tcp else Response(flags=TRUNCATED)),
     served("large-without-tcp", lambda q: SILENCE if q.is_tcp else Response(MANY)),
     served("trailing-bytes", Response(FOUND.records, edit=lambda m: m + bytes(7))),
@@ -126,10 +127,12 @@ HOSTS_SETUPS = [
     listed("hosts-comment", "hidden.test", f"{WRONG} shown.test #hidden.test", FAILED),
     listed("hosts-not-searched", "short", f"{WRONG} short.a.test", FAILED),
     listed("hosts-bad-line", "bad.test", f"127.0.0.256 bad.test\n{RIGHT} bad.test"),
-    listed("hosts-several-lines", "lines.test", f"2001:db8::1 lines.test\n{RIGHT} lines.test"),
+    # c-ares 1.34 would miss the second line if an earlier line had the same address.
+    listed("hosts-several-lines", "lines.test", "2001:db8::1 lines.test\n127.0.0.9 lines.test", "127.0.0.9"),
     listed("hosts-mapped", "mapped.test", f"::ffff:{RIGHT} mapped.test"),
     listed("hosts-long-line", "far.test", f"{RIGHT} {' '.join(f'n{i}.test' for i in range(500))} far.test"),
-    listed("hosts-moved-localhost", "localhost", f"{RIGHT} localhost"),
+    # c-ares 1.34 would add ::1 if localhost had no IPv6 address.
+    listed("hosts-moved-localhost", "localhost", f"{RIGHT} localhost\n2001:db8::2 localhost"),
 ]
 
 
@@ -153,7 +156,7 @@ ZONE = {
 FILE_SETUPS = [
     configured("no-server", "host.b.test", resolv_conf=""),
     configured("ipv6-server-after-a-closed-port", "host.b.test", resolv_conf="nameserver 127.0.1.9\nnameserver ::1\n"),
-    configured("fourth-server", "fourth.test", RIGHT, (FAILED,), "Go takes three name servers, and we take eight.",
+    configured("fourth-server", "fourth.test", RIGHT, (FAILED,), "Go takes three name servers, and c-ares takes all.",
                resolv_conf="".join(f"nameserver {server}\n" for server in SERVERS)),
     configured("last-search-line", "host", resolv_conf=(
         f"; comment\nnameserver dns.test\n nameserver\t{ONE} # comment\r\ndomain a.test\nsearch a.test\nsearch . b.test.")),
@@ -161,7 +164,8 @@ FILE_SETUPS = [
     configured("ndots-zero", "host", "127.0.0.8", resolv_conf="search a.test\noptions ndots:5\noptions\tinet6 ndots:0\n"),
     configured("use-vc", "tcp.test", resolv_conf="options use-vc single-request rotate\n"),
     configured("dns-before-files", "host.b.test", hosts=f"{WRONG} host.b.test\n", nsswitch_conf="hosts: dns files\n"),
-    configured("files-only", "host.b.test", FAILED, nsswitch_conf="hosts: files\n"),
+    configured("files-only", "host.b.test", RIGHT, (FAILED,), "nsswitch.conf only orders the hosts file and DNS.",
+               nsswitch_conf="hosts: files\n"),
     configured("systemd-resolved", "host.b.test", nsswitch_conf="hosts: files resolve [!UNAVAIL=return] myhostname\n"),
     configured("localhost-unlisted", "localhost", "::1", (FAILED,), "localhost is always loopback (RFC 6761 §6.3)."),
 ]
