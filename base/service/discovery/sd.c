@@ -13,13 +13,19 @@ struct sd *sd_start(enum sd_kind_id kind, struct sd_hub *hub, const struct yaml_
                     const struct sd_options *opt, sd_round_fn *on_round, void *owner)
 {
     const struct sd_kind *k = SD_KIND_TABLE[kind];
-    const struct sd base = {.kind = k,
-                            .hub = hub,
-                            .env = hub->from.env,
-                            .confs = confs,
-                            .on_round = on_round,
-                            .owner = owner};
-    return k->start && confs->count ? k->start(&base, confs, opt) : NULL;
+    if (!k->start || confs->count == 0)
+        return NULL;
+    struct sd *sd = mem_zalloc(k->bytes + confs->count * k->item_bytes);
+    *sd = (struct sd){.kind = k,
+                      .hub = hub,
+                      .env = hub->from.env,
+                      .confs = confs,
+                      .opt = {MAX(opt->interval, SD_INTERVAL_MIN), opt->wait},
+                      .on_round = on_round,
+                      .owner = owner};
+    timer_init(&sd->timer, k->on_timer, sd);
+    k->start(sd);
+    return sd;
 }
 
 void sd_stop(struct sd *sd)
@@ -29,12 +35,14 @@ void sd_stop(struct sd *sd)
     for (size_t i = 0; sd->inherited && i < sd->confs->count; i++)
         sd_targets_done(&sd->inherited[i]);
     mem_free(sd->inherited);
+    env_timer_cancel(sd->env, &sd->timer);
     sd->kind->stop(sd);
+    mem_free(sd);
 }
 
 bool sd_is_ready(const struct sd *sd)
 {
-    return !sd || sd->kind->is_ready(sd);
+    return !sd || (sd->kind->is_ready ? sd->kind->is_ready(sd) : sd->is_ready);
 }
 
 // ---- static_configs ----------------------------------------------------------------------------

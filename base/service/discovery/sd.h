@@ -112,6 +112,9 @@ struct sd { // the first member of every kind's state
     struct env *env;
     const struct yaml_list *confs;
     struct sd_targets *inherited; // per item, the targets from before a reload; may be NULL
+    struct sd_options opt;        // the interval is at least SD_INTERVAL_MIN
+    struct timer timer;           // calls sd_kind.on_timer
+    bool is_ready;                // for a kind without the function is_ready
     sd_round_fn *on_round; // called after the first poll, and whenever the targets may have changed
     void *owner;
 };
@@ -124,13 +127,15 @@ struct sd_kind {
     // Errors have upstream's texts.
     bool (*prepare)(void *conf, const struct sd_environment *from, str dir, struct arena *mem,
                     struct err *err);
+    // sd_start allocates the kind's state, zeroed, with item_bytes more for each item.
+    size_t bytes, item_bytes;
     // Starts polling for all items of the section concurrently. The items are prepared and
-    // borrowed. The result begins with a copy of *base. NULL for a kind that discovers nothing; the
-    // functions below are then unused.
-    struct sd *(*start)(const struct sd *base, const struct yaml_list *confs,
-                        const struct sd_options *opt);
-    void (*stop)(struct sd *sd);
-    bool (*is_ready)(const struct sd *sd); // Has every item had its first response or failure?
+    // borrowed. NULL for a kind that discovers nothing; the functions below are then unused.
+    void (*start)(struct sd *sd);
+    void (*on_timer)(void *sd);  // may be NULL
+    void (*stop)(struct sd *sd); // releases what the state refers to
+    // Has every item had its first response or failure? NULL: the kind sets sd.is_ready.
+    bool (*is_ready)(const struct sd *sd);
     void (*targets)(const struct sd *sd, size_t conf_index, struct sd_targets *out);
     // Returns true if the source that would list this target has never been read successfully. A
     // source is one DNS name, file, URL, Consul service or namespace of the configuration item.

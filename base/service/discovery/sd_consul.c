@@ -44,9 +44,7 @@ struct consul_item { // the state of one item of consul_sd_configs
 
 struct sd_consul {
     struct sd base;
-    struct consul_item *items;
-    size_t count;
-    struct sd_options opt;
+    struct consul_item items[];
 };
 
 static void poll_start(void *owner);
@@ -132,7 +130,7 @@ static str path_of(struct consul_poll *p, struct arena *mem)
 {
     const struct consul_item *item = p->item;
     const struct consul_sd_conf *c = item->conf;
-    dur_ns wait = item->owner->opt.wait;
+    dur_ns wait = item->owner->base.opt.wait;
     if (!item->datacenter)
         return S("/v1/agent/self");
     struct buf path = {0};
@@ -261,7 +259,7 @@ static void poll_again(struct consul_poll *p, bool was_cut_off)
         poll_start(p);
         return;
     }
-    dur_ns tick = MAX(sd->opt.interval, DUR_SECONDS(1)) / 2;
+    dur_ns tick = MAX(sd->base.opt.interval, DUR_SECONDS(1)) / 2;
     mono_ns next = add_saturated(p->started, tick);
     p->is_retry = false;
     env_timer_set(sd->base.env, &p->timer, MAX(next, env_mono(sd->base.env)));
@@ -312,18 +310,16 @@ static void poll_start(void *owner)
 
 // ---- the sd_kind interface ----------------------------------------------------------------------
 
-static struct sd *start(const struct sd *base, const struct yaml_list *confs,
-                        const struct sd_options *opt)
+static struct sd_consul *consul_of(const struct sd *sd)
 {
-    struct sd_consul *sd = mem_new(struct sd_consul);
-    *sd = (struct sd_consul){
-        .base = *base,
-        .items = mem_zalloc((confs->count + 1) * sizeof(struct consul_item)),
-        .count = confs->count,
-        .opt = *opt,
-    };
-    for (size_t i = 0; i < sd->count; i++) {
-        const struct consul_sd_conf *c = YAML_LIST_AT(confs, struct consul_sd_conf, i);
+    return container_of(sd, struct sd_consul, base);
+}
+
+static void start(struct sd *base)
+{
+    struct sd_consul *sd = consul_of(base);
+    for (size_t i = 0; i < base->confs->count; i++) {
+        const struct consul_sd_conf *c = YAML_LIST_AT(base->confs, struct consul_sd_conf, i);
         struct consul_item *item = &sd->items[i];
         *item = (struct consul_item){.owner = sd, .conf = c};
         if (c->datacenter.n)
@@ -333,18 +329,12 @@ static struct sd *start(const struct sd *base, const struct yaml_list *confs,
                    "started Consul service watcher for \"%.*s\"", STR(c->client.shown));
         poll_start(&item->names);
     }
-    return &sd->base;
-}
-
-static struct sd_consul *consul_of(const struct sd *sd)
-{
-    return container_of(sd, struct sd_consul, base);
 }
 
 static void stop(struct sd *base)
 {
     struct sd_consul *sd = consul_of(base);
-    for (size_t i = 0; i < sd->count; i++) {
+    for (size_t i = 0; i < base->confs->count; i++) {
         struct consul_item *item = &sd->items[i];
         poll_done(&item->names);
         for (size_t j = 0; j < item->services.count; j++)
@@ -354,14 +344,12 @@ static void stop(struct sd *base)
         log_printf(&sd->base.env->log, LOG_INFO, LOG_WHERE,
                    "stopped Consul service watcher for \"%.*s\"", STR(item->conf->client.shown));
     }
-    mem_free(sd->items);
-    mem_free(sd);
 }
 
 static bool is_ready(const struct sd *base)
 {
     const struct sd_consul *sd = consul_of(base);
-    for (size_t i = 0; i < sd->count; i++) {
+    for (size_t i = 0; i < base->confs->count; i++) {
         if (!sd->items[i].names.has_responded)
             return false;
         for (size_t j = 0; j < sd->items[i].services.count; j++) {
@@ -396,6 +384,8 @@ const struct sd_kind CONSUL_SD = {
     .item = "consul_sd_config",
     .yaml = &CONSUL_SD_YAML,
     .prepare = consul_sd_prepare,
+    .bytes = sizeof(struct sd_consul),
+    .item_bytes = sizeof(struct consul_item),
     .start = start,
     .stop = stop,
     .is_ready = is_ready,

@@ -51,8 +51,6 @@ struct sd_file {
     struct sd base;
     struct list files;
     uint64_t round;
-    dur_ns interval;
-    struct timer timer;
 };
 
 static struct target_file *file_get(struct sd_file *sd, size_t conf_index, str path)
@@ -161,6 +159,7 @@ static void on_timer(void *owner)
 {
     struct sd_file *sd = owner;
     sd->round++;
+    sd->base.is_ready = true;
     for (size_t i = 0; i < sd->base.confs->count; i++) {
         const struct file_sd_conf *c = YAML_LIST_AT(sd->base.confs, struct file_sd_conf, i);
         for (size_t j = 0; j < c->files.count; j++)
@@ -169,19 +168,8 @@ static void on_timer(void *owner)
     drop_files_before(sd, sd->round);
     for (size_t i = 0; i < sd->base.confs->count; i++)
         review_blank_files(sd, i);
-    env_timer_after(sd->base.env, &sd->timer, sd->interval);
+    env_timer_after(sd->base.env, &sd->base.timer, sd->base.opt.interval);
     sd->base.on_round(sd->base.owner);
-}
-
-static struct sd *start(const struct sd *base, UNUSED const struct yaml_list *confs,
-                        const struct sd_options *opt)
-{
-    struct sd_file *sd = mem_new(struct sd_file);
-    *sd = (struct sd_file){.base = *base, .interval = MAX(opt->interval, SD_INTERVAL_MIN)};
-    list_init(&sd->files);
-    timer_init(&sd->timer, on_timer, sd);
-    env_timer_after(base->env, &sd->timer, 0);
-    return &sd->base;
 }
 
 static struct sd_file *file_of(const struct sd *sd)
@@ -189,17 +177,15 @@ static struct sd_file *file_of(const struct sd *sd)
     return container_of(sd, struct sd_file, base);
 }
 
-static void stop(struct sd *base)
+static void start(struct sd *base)
 {
-    struct sd_file *sd = file_of(base);
-    env_timer_cancel(base->env, &sd->timer);
-    drop_files_before(sd, UINT64_MAX);
-    mem_free(sd);
+    list_init(&file_of(base)->files);
+    env_timer_after(base->env, &base->timer, 0);
 }
 
-static bool is_ready(const struct sd *sd)
+static void stop(struct sd *base)
 {
-    return file_of(sd)->round > 0;
+    drop_files_before(file_of(base), UINT64_MAX);
 }
 
 static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *out)
@@ -227,9 +213,10 @@ const struct sd_kind FILE_SD = {
     .item = "file_sd_config",
     .yaml = &FILE_SD_YAML,
     .prepare = prepare,
+    .bytes = sizeof(struct sd_file),
     .start = start,
+    .on_timer = on_timer,
     .stop = stop,
-    .is_ready = is_ready,
     .targets = targets,
     .is_pending = is_pending,
 };

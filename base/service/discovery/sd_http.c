@@ -46,8 +46,7 @@ struct http_item {
 
 struct sd_http {
     struct sd base;
-    dur_ns interval;
-    size_t count, pending_count;
+    size_t responded_count;
     struct http_item items[];
 };
 
@@ -67,9 +66,10 @@ static void on_response(void *owner, const struct http_response *r, const struct
     } else {
         item->is_read = true;
     }
-    sd->pending_count -= !item->has_responded;
+    sd->responded_count += !item->has_responded;
+    sd->base.is_ready = sd->responded_count == sd->base.confs->count;
     item->has_responded = true;
-    env_timer_after(sd->base.env, &item->timer, sd->interval);
+    env_timer_after(sd->base.env, &item->timer, sd->base.opt.interval);
     sd->base.on_round(sd->base.owner);
 }
 
@@ -78,7 +78,7 @@ static void send_request(void *owner)
     struct http_item *item = owner;
     struct sd_http *sd = item->owner;
     defer(buf_done) struct buf seconds = {0};
-    buf_put_i64(&seconds, sd->interval / DUR_SECONDS(1));
+    buf_put_i64(&seconds, sd->base.opt.interval / DUR_SECONDS(1));
     const struct http_header headers[] = {
         {S("Accept"), S("application/json")},
         {S("X-Prometheus-Refresh-Interval-Seconds"), buf_str(&seconds)},
@@ -96,42 +96,31 @@ static void send_request(void *owner)
     item->call = env_http(sd->base.env, &request, on_response, item);
 }
 
-static struct sd *start(const struct sd *base, const struct yaml_list *confs,
-                        const struct sd_options *opt)
-{
-    struct sd_http *sd = mem_zalloc(sizeof(*sd) + confs->count * sizeof(*sd->items));
-    sd->base = *base;
-    sd->interval = MAX(opt->interval, SD_INTERVAL_MIN);
-    sd->count = sd->pending_count = confs->count;
-    for (size_t i = 0; i < sd->count; i++) {
-        struct http_item *item = &sd->items[i];
-        item->owner = sd;
-        item->client = &YAML_LIST_AT(confs, struct http_sd_conf, i)->client;
-        timer_init(&item->timer, send_request, item);
-        send_request(item);
-    }
-    return &sd->base;
-}
-
 static struct sd_http *http_of(const struct sd *sd)
 {
     return container_of(sd, struct sd_http, base);
 }
 
+static void start(struct sd *base)
+{
+    struct sd_http *sd = http_of(base);
+    for (size_t i = 0; i < base->confs->count; i++) {
+        struct http_item *item = &sd->items[i];
+        item->owner = sd;
+        item->client = &YAML_LIST_AT(base->confs, struct http_sd_conf, i)->client;
+        timer_init(&item->timer, send_request, item);
+        send_request(item);
+    }
+}
+
 static void stop(struct sd *base)
 {
     struct sd_http *sd = http_of(base);
-    for (size_t i = 0; i < sd->count; i++) {
+    for (size_t i = 0; i < base->confs->count; i++) {
         env_http_cancel(base->env, sd->items[i].call);
         env_timer_cancel(base->env, &sd->items[i].timer);
         sd_targets_done(&sd->items[i].targets);
     }
-    mem_free(sd);
-}
-
-static bool is_ready(const struct sd *sd)
-{
-    return http_of(sd)->pending_count == 0;
 }
 
 static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *out)
@@ -150,9 +139,10 @@ const struct sd_kind HTTP_SD = {
     .item = "http_sd_config",
     .yaml = &HTTP_SD_YAML,
     .prepare = prepare,
+    .bytes = sizeof(struct sd_http),
+    .item_bytes = sizeof(struct http_item),
     .start = start,
     .stop = stop,
-    .is_ready = is_ready,
     .targets = targets,
     .is_pending = is_pending,
 };

@@ -211,9 +211,7 @@ struct kubernetes_item {
 
 struct sd_kubernetes {
     struct sd base;
-    struct timer timer; // fires when the targets are to be rebuilt
-    mono_ns not_before;
-    size_t count;
+    mono_ns not_before; // the earliest time for base.timer, at which the targets are rebuilt
     struct kubernetes_item items[];
 };
 
@@ -234,7 +232,7 @@ static bool item_is_ready(const struct kubernetes_item *item)
 static bool is_ready(const struct sd *base)
 {
     const struct sd_kubernetes *sd = kubernetes_of(base);
-    for (size_t i = 0; i < sd->count; i++) {
+    for (size_t i = 0; i < base->confs->count; i++) {
         if (!item_is_ready(&sd->items[i]))
             return false;
     }
@@ -253,19 +251,16 @@ static void on_change(void *owner)
 {
     struct sd_kubernetes *sd = owner;
     mono_ns soon = env_mono(sd->base.env) + GATHER_TIME;
-    if (!timer_is_set(&sd->timer))
-        env_timer_set(sd->base.env, &sd->timer, MAX(soon, sd->not_before));
+    if (!timer_is_set(&sd->base.timer))
+        env_timer_set(sd->base.env, &sd->base.timer, MAX(soon, sd->not_before));
 }
 
-static struct sd *start(const struct sd *base, const struct yaml_list *confs,
-                        UNUSED const struct sd_options *opt)
+static void start(struct sd *base)
 {
-    struct sd_kubernetes *sd = mem_zalloc(sizeof(*sd) + confs->count * sizeof(*sd->items));
-    sd->base = *base;
-    sd->count = confs->count;
-    timer_init(&sd->timer, on_timer, sd);
-    for (size_t i = 0; i < sd->count; i++) {
-        const struct kubernetes_sd_conf *c = YAML_LIST_AT(confs, struct kubernetes_sd_conf, i);
+    struct sd_kubernetes *sd = kubernetes_of(base);
+    for (size_t i = 0; i < base->confs->count; i++) {
+        const struct kubernetes_sd_conf *c =
+            YAML_LIST_AT(base->confs, struct kubernetes_sd_conf, i);
         struct k8s_reader *readers = mem_array(struct k8s_reader, c->query_count);
         sd->items[i] = (struct kubernetes_item){c, readers};
         for (size_t j = 0; j < c->query_count; j++) {
@@ -275,19 +270,16 @@ static struct sd *start(const struct sd *base, const struct yaml_list *confs,
         }
     }
     on_change(sd); // a watch that others already use may have all objects
-    return &sd->base;
 }
 
 static void stop(struct sd *base)
 {
     struct sd_kubernetes *sd = kubernetes_of(base);
-    env_timer_cancel(base->env, &sd->timer);
-    for (size_t i = 0; i < sd->count; i++) {
+    for (size_t i = 0; i < base->confs->count; i++) {
         for (size_t j = 0; j < sd->items[i].conf->query_count; j++)
             k8s_watch_leave(&sd->items[i].readers[j]);
         mem_free(sd->items[i].readers);
     }
-    mem_free(sd);
 }
 
 static const struct k8s_object *find(const void *owner, enum k8s_role role, str namespace, str name)
@@ -347,7 +339,10 @@ const struct sd_kind KUBERNETES_SD = {
     .item = "kubernetes_sd_config",
     .yaml = &KUBERNETES_SD_YAML,
     .prepare = prepare,
+    .bytes = sizeof(struct sd_kubernetes),
+    .item_bytes = sizeof(struct kubernetes_item),
     .start = start,
+    .on_timer = on_timer,
     .stop = stop,
     .is_ready = is_ready,
     .targets = targets,
