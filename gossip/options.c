@@ -107,7 +107,7 @@ static void warn_unparsable(const struct cluster *c, const char *which, str host
 bool options_bind(struct cluster *c, str *ret_host, struct addr *ret, struct err *err)
 {
     uint16_t port;
-    if (!hostport_split(c->options.bind_addr, ret_host, &port, err)) {
+    if (!advertise_split(c->options.bind_addr, ret_host, &port, err)) {
         if (err->detail != ERR_DETAIL_PORT)
             err_wrap(err, "invalid listen address");
         return false;
@@ -131,7 +131,7 @@ bool options_advertise(const struct cluster *c, struct addr *ret, struct err *er
     *ret = (struct addr){0};
     if (c->options.advertise_addr.n == 0)
         return true;
-    if (!hostport_split(c->options.advertise_addr, &host, &port, err)) {
+    if (!advertise_split(c->options.advertise_addr, &host, &port, err)) {
         if (err->detail != ERR_DETAIL_PORT)
             err_wrap(err, "invalid advertise address");
         return false;

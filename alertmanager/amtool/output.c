@@ -5,6 +5,7 @@
 #include "alertmanager/amtool/names.h"
 #include "alertmanager/amtool/table.h"
 #include "alertmanager/config/overlay_silence.h"
+#include "base/core/hostport.h"
 #include "base/env/env.h"
 #include "base/model/matcher.h"
 #include "base/model/severity.h"
@@ -284,10 +285,9 @@ static struct peer read_peer(const json *v, size_t index)
     struct peer p = {
         .address = member_text(v, "address"), .name = member_text(v, "name"), .index = index};
     str port;
-    if (!str_cut_last(p.address, ':', &p.host, &port) || !str_to_i64(port, &p.port))
+    p.host = hostport_cut(p.address, &port);
+    if (!str_to_i64(port, &p.port))
         p.port = 0;
-    if (str_starts(p.host, S("[")) && str_ends(p.host, S("]")))
-        p.host = str_slice(p.host, 1, p.host.n - 1);
     if (!addr_parse_ip(p.host, &p.ip))
         p.ip.ip_bytes = 0;
     return p;

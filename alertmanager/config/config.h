@@ -93,9 +93,8 @@ void http_conf_join_dir(struct http_conf *c, str dir, struct arena *mem);
 
 // ---- global (config_global.c) ------------------------------------------------------------------
 
-// Like Go's net.SplitHostPort, but the port must not be empty. Errors: ERR_SYNTAX with Go's texts.
+// Like hostport_split, but the port must not be empty. An empty text means that it is unset.
 bool host_port_parse(str text, struct host_port *ret, struct err *err);
-void buf_put_host_port(struct buf *b, const struct host_port *hp);
 
 struct config_global {
     dur_ns resolve_timeout;

@@ -1,60 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 // The `global` section: its keys, their defaults, and which are mutually exclusive.
 #include "alertmanager/config/config_internal.h"
+#include "base/core/hostport.h"
 
 #define RESOLVE_TIMEOUT_DEFAULT DUR_MINUTES(5)
 
 // ---- host:port ---------------------------------------------------------------------------------
-
-static bool fail_address(struct err *err, str text, const char *why)
-{
-    return err_set(err, ERR_SYNTAX, "address %.*s: %s", STR(text), why);
-}
 
 bool host_port_parse(str text, struct host_port *ret, struct err *err)
 {
     *ret = (struct host_port){S(""), S("")};
     if (text.n == 0)
         return true;
-    size_t colon = str_find_last(text, ':');
-    if (colon == STR_NONE)
-        return fail_address(err, text, "missing port in address");
-    str host = str_slice(text, 0, colon), port = str_skip(text, colon + 1);
-    if (host.n && host.p[0] == '[') {
-        size_t end = str_find(text, ']');
-        if (end == STR_NONE)
-            return fail_address(err, text, "missing ']' in address");
-        if (end + 1 == text.n)
-            return fail_address(err, text, "missing port in address");
-        if (end + 1 != colon)
-            return fail_address(err, text,
-                                text.p[end + 1] == ':' ? "too many colons in address"
-                                                       : "missing port in address");
-        host = str_slice(text, 1, end);
-        if (str_find(str_skip(text, 1), '[') != STR_NONE)
-            return fail_address(err, text, "unexpected '[' in address");
-        if (str_find(str_skip(text, end + 1), ']') != STR_NONE)
-            return fail_address(err, text, "unexpected ']' in address");
-    } else {
-        if (str_find(host, ':') != STR_NONE)
-            return fail_address(err, text, "too many colons in address");
-        if (str_find(text, '[') != STR_NONE)
-            return fail_address(err, text, "unexpected '[' in address");
-        if (str_find(text, ']') != STR_NONE)
-            return fail_address(err, text, "unexpected ']' in address");
-    }
+    str host, port;
+    if (!hostport_split(text, &host, &port, err))
+        return false;
     if (port.n == 0)
-        return err_set(err, ERR_SYNTAX, "address \"%.*s\": port cannot be empty", STR(text));
+        return err_set(err, ERR_INVALID, "address \"%.*s\": port cannot be empty", STR(text));
     *ret = (struct host_port){host, port};
     return true;
-}
-
-void buf_put_host_port(struct buf *b, const struct host_port *hp)
-{
-    if (hp->host.n == 0 && hp->port.n == 0)
-        return;
-    bool has_colon = str_find(hp->host, ':') != STR_NONE;
-    buf_printf(b, has_colon ? "[%.*s]:%.*s" : "%.*s:%.*s", STR(hp->host), STR(hp->port));
 }
 
 bool bind_host_port(struct yaml_binder *b, const struct yaml_node *node, void *to)
@@ -68,8 +32,9 @@ bool bind_host_port(struct yaml_binder *b, const struct yaml_node *node, void *t
 
 void print_host_port(struct yaml_printer *p, const void *from)
 {
+    const struct host_port *hp = from;
     defer(buf_done) struct buf text = {0};
-    buf_put_host_port(&text, from);
+    buf_put_hostport(&text, hp->host, hp->port);
     yaml_put_str(p, buf_str(&text));
 }
 

@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 
 #include "base/core/hash.h"
+#include "base/core/hostport.h"
 
 bool addr_eq(const struct addr *a, const struct addr *b)
 {
@@ -42,13 +43,8 @@ bool addr_parse(str text, struct addr *ret)
     str host, port_text;
     uint64_t port;
     struct addr a;
-    if (!str_cut_last(text, ':', &host, &port_text) || !str_to_u64(port_text, &port) ||
-        port > UINT16_MAX)
-        return false;
-    bool is_bracketed = str_starts(host, S("[")) && str_ends(host, S("]"));
-    if (is_bracketed)
-        host = str_slice(host, 1, host.n - 1);
-    if (!addr_parse_ip(host, &a) || (a.ip_bytes == 16 && !is_bracketed))
+    if (!hostport_split(text, &host, &port_text, NULL) || !str_to_u64(port_text, &port) ||
+        port > UINT16_MAX || !addr_parse_ip(host, &a))
         return false;
     a.port = (uint16_t)port;
     *ret = a;

@@ -1,52 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gossip/membership/advertise.h"
 
+#include "base/core/hostport.h"
+
 // ---- host:port -----------------------------------------------------------------------------
 
-static bool split_failed(str text, const char *why, struct err *err)
-{
-    if (text.n == 0)
-        return err_set(err, ERR_INVALID, "%s", why);
-    return err_set(err, ERR_INVALID, "address %.*s: %s", STR(text), why);
-}
-
-// Splits the text at its last colon, which precedes the port.
-static bool hostport_cut(str text, str *ret_host, str *ret_port, struct err *err)
-{
-    size_t colon = str_find_last(text, ':');
-    if (colon == STR_NONE)
-        return split_failed(text, "missing port in address", err);
-    str host = str_slice(text, 0, colon);
-    if (str_starts(text, S("["))) {
-        size_t end = str_find(text, ']');
-        if (end == STR_NONE)
-            return split_failed(text, "missing ']' in address", err);
-        if (end + 1 == text.n)
-            return split_failed(text, "missing port in address", err);
-        if (end + 1 != colon)
-            return split_failed(text,
-                                text.p[end + 1] == ':' ? "too many colons in address"
-                                                       : "missing port in address",
-                                err);
-        host = str_slice(text, 1, end);
-    } else if (str_find(host, ':') != STR_NONE) {
-        return split_failed(text, "too many colons in address", err);
-    }
-    str rest = str_skip(text, text.p[0] == '[' ? 1 : 0);
-    if (str_find(rest, '[') != STR_NONE)
-        return split_failed(text, "unexpected '[' in address", err);
-    if (str_find(str_skip(text, colon), ']') != STR_NONE || str_find(host, ']') != STR_NONE)
-        return split_failed(text, "unexpected ']' in address", err);
-    *ret_host = host;
-    *ret_port = str_skip(text, colon + 1);
-    return true;
-}
-
-bool hostport_split(str text, str *ret_host, uint16_t *ret_port, struct err *err)
+bool advertise_split(str text, str *ret_host, uint16_t *ret_port, struct err *err)
 {
     str host = S(""), port_text = S("");
     uint64_t port;
-    if (!hostport_cut(text, &host, &port_text, err))
+    if (!hostport_split(text, &host, &port_text, err))
         return false;
     if (!str_to_u64(port_text, &port)) {
         err_set(err, ERR_INVALID,
@@ -55,7 +18,7 @@ bool hostport_split(str text, str *ret_host, uint16_t *ret_port, struct err *err
         return err_refine(err, ERR_DETAIL_PORT);
     }
     if (port > UINT16_MAX) {
-        split_failed(text, "invalid port: out of range", err);
+        err_set(err, ERR_INVALID, "address %.*s: invalid port: out of range", STR(text));
         return err_refine(err, ERR_DETAIL_PORT);
     }
     *ret_host = host;

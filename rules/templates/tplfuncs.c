@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <math.h>
 
+#include "base/core/hostport.h"
 #include "base/text/encode.h"
 #include "base/text/go/gofmt.h"
 #include "base/text/go/humanize.h"
@@ -172,32 +173,6 @@ static bool fn_to_duration(TPL_ARGS)
 
 // ---- host names -------------------------------------------------------------------------------
 
-// Splits "host:port" or "[v6]:port" like Go's net.SplitHostPort. Returns false for anything else.
-static bool split_host_port(str s, str *ret_host, str *ret_port)
-{
-    size_t colon = str_find_last(s, ':');
-    if (colon == STR_NONE)
-        return false;
-    str host = str_slice(s, 0, colon);
-    if (s.p[0] == '[') {
-        size_t end = str_find(s, ']');
-        if (end == STR_NONE || end + 1 != colon)
-            return false;
-        host = str_slice(s, 1, end);
-        if (str_find(host, '[') != STR_NONE)
-            return false;
-    } else if (str_find(host, ':') != STR_NONE || str_find(host, '[') != STR_NONE ||
-               str_find(host, ']') != STR_NONE) {
-        return false;
-    }
-    str port = str_skip(s, colon + 1);
-    if (str_find(port, '[') != STR_NONE || str_find(port, ']') != STR_NONE)
-        return false;
-    *ret_host = host;
-    *ret_port = port;
-    return true;
-}
-
 static bool is_ip(str host)
 {
     char text[INET6_ADDRSTRLEN + 1];
@@ -212,27 +187,23 @@ static bool is_ip(str host)
 static bool fn_strip_port(TPL_ARGS)
 {
     str host, port;
-    *ret = tpl_str(split_host_port(args[0].s, &host, &port) ? host : args[0].s);
+    *ret = tpl_str(hostport_split(args[0].s, &host, &port, NULL) ? host : args[0].s);
     return true;
 }
 
 static bool fn_strip_domain(TPL_ARGS)
 {
     str host = args[0].s, port = S("");
-    split_host_port(args[0].s, &host, &port);
+    hostport_split(args[0].s, &host, &port, NULL);
     *ret = args[0];
     if (is_ip(host))
         return true;
     host = str_slice(host, 0, str_find(host, '.'));
     struct buf text = TPL_RESULT(call);
-    bool is_v6 = port.n && str_find(host, ':') != STR_NONE;
-    buf_put(&text, is_v6 ? S("[") : S(""));
-    buf_put(&text, host);
-    buf_put(&text, is_v6 ? S("]") : S(""));
-    if (port.n) {
-        buf_put_c(&text, ':');
-        buf_put(&text, port);
-    }
+    if (port.n)
+        buf_put_hostport(&text, host, port);
+    else
+        buf_put(&text, host);
     return tpl_return(&text, ret, err);
 }
 

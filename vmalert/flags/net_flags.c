@@ -1,56 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/flags/net_flags.h"
 
+#include "base/core/hostport.h"
 #include "base/text/go/gofmt.h"
 #include "base/text/unicode.h"
 #include "base/text/web/url.h"
 
 // ---- addresses ---------------------------------------------------------------------------------
 
-static bool bad_address(struct err *err, enum err_code code, str addr, const char *why)
-{
-    return err_set(err, code, "address %.*s: %s", STR(addr), why);
-}
-
-// Splits "[host]:port".
-static bool split_brackets(str addr, str *ret_host, str *ret_port, struct err *err)
-{
-    size_t end = str_find(addr, ']');
-    if (end == STR_NONE)
-        return bad_address(err, ERR_INVALID, addr, "missing ']' in address");
-    str rest = str_skip(addr, end + 1);
-    if (!str_starts(rest, S(":")))
-        return bad_address(err, ERR_NOT_FOUND, addr, "missing port in address");
-    *ret_host = str_slice(addr, 1, end);
-    *ret_port = str_skip(rest, 1);
-    return str_find(*ret_port, ':') == STR_NONE ||
-           bad_address(err, ERR_INVALID, addr, "too many colons in address");
-}
-
-bool net_split_host_port(str addr, str *ret_host, str *ret_port, struct err *err)
-{
-    str host, port;
-    if (!str_cut_last(addr, ':', &host, &port))
-        return bad_address(err, ERR_NOT_FOUND, addr, "missing port in address");
-    if (str_starts(addr, S("["))) {
-        if (!split_brackets(addr, &host, &port, err))
-            return false;
-    } else if (str_find(host, ':') != STR_NONE) {
-        return bad_address(err, ERR_INVALID, addr, "too many colons in address");
-    }
-    if (str_find(host, '[') != STR_NONE || str_find(port, '[') != STR_NONE)
-        return bad_address(err, ERR_INVALID, addr, "unexpected '[' in address");
-    if (str_find(host, ']') != STR_NONE || str_find(port, ']') != STR_NONE)
-        return bad_address(err, ERR_INVALID, addr, "unexpected ']' in address");
-    *ret_host = host;
-    *ret_port = port;
-    return true;
-}
-
 bool net_is_ipv6_addr(str s)
 {
     str host = S(""), port = S("");
-    return net_split_host_port(s, &host, &port, NULL) && str_find(host, ':') != STR_NONE;
+    return hostport_split(s, &host, &port, NULL) && str_find(host, ':') != STR_NONE;
 }
 
 // ---- TLS ---------------------------------------------------------------------------------------

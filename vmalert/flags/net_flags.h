@@ -4,10 +4,6 @@
 #include "base/flags/flags.h"
 #include "base/model/tlsconf.h"
 
-// Splits "host:port", "[::1]:80" or ":80" as Go does. Errors: ERR_NOT_FOUND for a missing port, so
-// that the caller can supply a default; otherwise ERR_INVALID.
-bool net_split_host_port(str addr, str *ret_host, str *ret_port, struct err *err);
-
 bool net_is_ipv6_addr(str s); // such as "[::1]:80"
 
 // Parses a name such as "TLS12", case-insensitively. An empty text selects the default. Errors:

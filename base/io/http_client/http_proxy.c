@@ -3,6 +3,7 @@
 #include "base/io/http_client/http_proxy.h"
 
 #include "base/core/alloc.h"
+#include "base/core/hostport.h"
 #include "base/io/http_client/http_client_internal.h"
 #include "base/text/web/url.h"
 
@@ -76,23 +77,6 @@ static bool parse_network(str text, struct addr *ret, uint64_t *ret_bits)
     return str_cut(text, '/', &ip, &bits) && addr_parse_ip(ip, ret) && str_to_u64(bits, ret_bits);
 }
 
-// "host", "host:80", "::1", "[::1]:80" → host and port; the port may be empty.
-static str split_port(str text, str *ret_port)
-{
-    str host = text, port = {0};
-    size_t colon = str_find_last(text, ':');
-    bool is_bracketed = str_starts(text, S("["));
-    if (colon != STR_NONE &&
-        (is_bracketed ? colon > 0 && text.p[colon - 1] == ']' : str_find(text, ':') == colon)) {
-        host = str_slice(text, 0, colon);
-        port = str_skip(text, colon + 1);
-    }
-    if (str_starts(host, S("[")) && str_ends(host, S("]")))
-        host = str_slice(host, 1, host.n - 1);
-    *ret_port = port;
-    return host;
-}
-
 static bool ends_nocase(str s, str suffix)
 {
     return s.n >= suffix.n && str_eq_nocase(str_skip(s, s.n - suffix.n), suffix);
@@ -103,12 +87,12 @@ static bool matches(str rule, str host, const struct addr *ip, uint16_t port)
     defer(arena_done) struct arena mem = {0};
     struct addr rule_ip;
     uint64_t number;
-    str port_text;
+    str port_text = S("");
     if (str_eq(rule, S("*")))
         return true;
     if (parse_network(rule, &rule_ip, &number))
         return ip && is_in_network(ip, &rule_ip, number);
-    str name = split_port(rule, &port_text);
+    str name = addr_parse_ip(rule, &rule_ip) ? rule : hostport_cut(rule, &port_text);
     if (port_text.n && !(str_to_u64(port_text, &number) && number == port))
         return false;
     if (addr_parse_ip(name, &rule_ip))

@@ -3,6 +3,7 @@
 
 #include <idn2.h>
 
+#include "base/core/hostport.h"
 #include "base/text/encode.h"
 #include "base/text/web/url.h"
 
@@ -35,48 +36,22 @@ str http_basic_authorization(str user, str password, struct arena *mem)
     return buf_str(&value);
 }
 
-// Decodes percent escapes. Text with a malformed escape is returned unchanged.
-static str unescaped(str text, struct arena *mem)
+// The error of url_parse is not shown. An invalid port is often the start of a password with a '/'.
+static bool parse_origin(str text, struct arena *mem, struct http_url *url, str *ret_port,
+                         struct err *err)
 {
-    struct buf out = {.mem = mem};
-    return str_find(text, '%') != STR_NONE && url_path_unescape(text, &out) ? buf_str(&out) : text;
-}
-
-// Returns the host without brackets.
-static str split_port(str authority, str *ret_port)
-{
-    str host = authority;
-    size_t bracket = str_find_last(authority, ']'), colon = str_find_last(authority, ':');
-    *ret_port = S("");
-    if (colon != STR_NONE && (bracket == STR_NONE || colon > bracket)) {
-        host = str_slice(authority, 0, colon);
-        *ret_port = str_skip(authority, colon + 1);
-    }
-    bool has_brackets = str_starts(host, S("[")) && str_ends(host, S("]"));
-    return has_brackets ? str_slice(host, 1, host.n - 1) : host;
-}
-
-static bool parse_authority(const struct url_pieces *p, struct arena *mem, struct http_url *url,
-                            str *ret_port, struct err *err)
-{
-    if (p->user_info.n) {
-        str user, password;
-        str_cut(str_slice(p->user_info, 0, p->user_info.n - 1), ':', &user, &password);
-        url->authorization =
-            http_basic_authorization(unescaped(user, mem), unescaped(password, mem), mem);
-    }
-    url->host = http_host_to_ascii(unescaped(split_port(p->host, ret_port), mem), mem);
+    struct url origin;
+    if (!url_parse(text, mem, &origin, NULL))
+        return err_set(err, ERR_INVALID, "invalid user info, host or port in URL");
+    if (origin.has_user)
+        url->authorization = http_basic_authorization(origin.user, origin.password, mem);
+    url->host = http_host_to_ascii(hostport_cut(origin.host, ret_port), mem);
     if (url->host.n == 0)
         return err_set(err, ERR_INVALID, "http: no Host in request URL");
-    for (size_t i = 0; i < url->host.n; i++) {
-        if ((uint8_t)url->host.p[i] <= ' ' || strchr("/?#@\\[]", url->host.p[i]))
-            return err_set(err, ERR_INVALID, "invalid character in host name");
-    }
-    // A non-numeric port is not shown, because it is often the start of a password with a '/'.
+    if (url_has_control_byte(url->host) || str_find_any(url->host, 0, " /?#@\\[]") != STR_NONE)
+        return err_set(err, ERR_INVALID, "invalid character in host name");
     uint64_t port = url->is_https ? 443 : 80;
-    if (ret_port->n && !str_to_u64(*ret_port, &port))
-        return err_set(err, ERR_INVALID, "invalid port after host");
-    if (port > UINT16_MAX)
+    if (ret_port->n && (!str_to_u64(*ret_port, &port) || port > UINT16_MAX))
         return err_set(err, ERR_INVALID, "dial tcp: address %.*s: invalid port", STR(*ret_port));
     url->port = (uint16_t)port;
     return true;
@@ -108,19 +83,15 @@ bool http_url_parse(str text, struct arena *mem, struct http_url *ret, struct er
     struct http_url url = {.is_https = str_eq_nocase(scheme, S("https"))};
     if (!url.is_https && !str_eq_nocase(scheme, S("http")))
         return err_set(err, ERR_INVALID, "unsupported protocol scheme \"%.*s\"", STR(scheme));
-    if (!parse_authority(&pieces, mem, &url, &port, err))
+    // Only the origin must be valid, because a template may put any text into the path.
+    if (!parse_origin(str_slice(text, 0, text.n - pieces.rest.n), mem, &url, &port, err))
         return false;
 
     struct buf out = {.mem = mem};
-    bool is_ipv6 = str_find(url.host, ':') != STR_NONE;
     buf_reserve(&out, text.n + query.n + 2);
     buf_put(&out, url.is_https ? S("https://") : S("http://"));
-    buf_put(&out, is_ipv6 ? S("[") : S(""));
-    size_t host_at = out.n;
-    buf_put(&out, url.host);
-    buf_put(&out, is_ipv6 ? S("]") : S(""));
-    buf_put(&out, port.n ? S(":") : S(""));
-    buf_put(&out, port);
+    size_t host_at = out.n + (str_find(url.host, ':') != STR_NONE); // after the '[' of IPv6
+    buf_put_hostport(&out, url.host, port);
     size_t target_at = out.n;
     buf_put_request_path(&out, pieces.rest.n ? pieces.rest : S("/"));
     put_query(&out, query);

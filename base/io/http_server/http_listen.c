@@ -7,6 +7,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/core/hostport.h"
 #include "base/io/http_server/http_server.h"
 #include "base/io/net/accept.h"
 
@@ -79,16 +80,10 @@ static bool listen_parse(str listen, bool is_ipv4_only, struct addr *ret, struct
     uint64_t port = 0;
     if (listen.n == 0)
         listen = S(":0"); // as in Go: all interfaces, any port
-    if (!str_cut_last(listen, ':', &host, &port_text))
-        return err_set(err, ERR_INVALID, "listen tcp: address %.*s: missing port in address",
-                       STR(listen));
+    if (!hostport_split(listen, &host, &port_text, err))
+        return err_wrap(err, "listen tcp");
     if (!parse_port(port_text, &port, err))
         return false;
-    if (str_starts(host, S("[")) && str_ends(host, S("]")))
-        host = str_slice(host, 1, host.n - 1);
-    else if (str_find(host, ':') != STR_NONE)
-        return err_set(err, ERR_INVALID, "listen tcp: address %.*s: too many colons in address",
-                       STR(listen));
     *ret = (struct addr){0};
     if (host.n && !resolve_host(host, is_ipv4_only, ret, err))
         return false;

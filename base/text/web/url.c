@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text/web/url.h"
 
+#include "base/core/hostport.h"
 #include "base/text/unicode.h"
 #include "base/text/web/url_escape.h"
 
@@ -47,13 +48,7 @@ static bool take_scheme(str *s, str *ret, struct err *err)
 
 static bool port_is_valid(str s) // empty, or ":" followed by digits
 {
-    if (s.n == 0)
-        return true;
-    for (size_t i = 1; i < s.n; i++) {
-        if (s.p[i] < '0' || s.p[i] > '9')
-            return false;
-    }
-    return s.p[0] == ':';
+    return s.n == 0 || (s.p[0] == ':' && str_count_digits(s, 1) == s.n - 1);
 }
 
 static bool port_fail(str port, struct err *err)
@@ -315,30 +310,16 @@ void buf_put_url_redacted(struct buf *b, const struct url *u)
     put_url(b, u, true);
 }
 
-static void split_port(str host, str *ret_name, str *ret_port)
-{
-    *ret_name = host;
-    *ret_port = S("");
-    size_t colon = str_find_last(host, ':');
-    if (colon != STR_NONE && port_is_valid(str_skip(host, colon))) {
-        *ret_name = str_slice(host, 0, colon);
-        *ret_port = str_skip(host, colon + 1);
-    }
-    if (str_starts(*ret_name, S("[")) && str_ends(*ret_name, S("]")))
-        *ret_name = str_slice(*ret_name, 1, ret_name->n - 1);
-}
-
 str url_hostname(const struct url *u)
 {
-    str name, port;
-    split_port(u->host, &name, &port);
-    return name;
+    str port;
+    return hostport_cut(u->host, &port);
 }
 
 str url_port(const struct url *u)
 {
-    str name, port;
-    split_port(u->host, &name, &port);
+    str port;
+    hostport_cut(u->host, &port);
     return port;
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/core/hostport.h"
 #include "tests/golden/alertmanager/am_cases.h"
 
 static const char *check_value(const cJSON *v, const struct host_port *hp, struct arena *mem)
@@ -8,7 +9,7 @@ static const char *check_value(const cJSON *v, const struct host_port *hp, struc
         return case_fail(mem, "host %.*s, port %.*s", STR(hp->host), STR(hp->port));
     // The text is the JSON value; YAML only decides about quotes.
     defer(buf_done) struct buf text = {0};
-    buf_put_host_port(&text, hp);
+    buf_put_hostport(&text, hp->host, hp->port);
     cJSON *want = cJSON_Parse(case_get(v, "json")->valuestring);
     bool is_same = str_eq(buf_str(&text), str_c(want->valuestring));
     cJSON_Delete(want);

@@ -111,7 +111,7 @@ static const char *run_external_url(const cJSON *v, struct arena *mem)
     str given = case_get_text(v, "external", mem), host, got = {0}, path;
     uint16_t port = 0;
     bool ok =
-        (given.n || hostport_split(case_get_text(v, "listen", mem), &host, &port, &err)) &&
+        (given.n || advertise_split(case_get_text(v, "listen", mem), &host, &port, &err)) &&
         am_external_url(given, case_get_text(v, "hostname", mem), port, mem, &got, &path, &err);
     const char *why = check_error(v, ok, &err, mem);
     bool is_same = !ok || str_eq(got, case_get_text(v, "url", mem));

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/core/hostport.h"
 #include "base/env/net.h"
 #include "base/io/loop/env_uv.h"
 #include "tests/support/cases.h"
@@ -29,8 +30,8 @@ static const char *run_missing_port(const cJSON *c, struct arena *mem)
 {
     str host, port;
     struct err err = ERR_INIT;
-    net_split_host_port(case_get_text(c, "addr", mem), &host, &port, &err);
-    return expect_bool(err.code == ERR_NOT_FOUND, c, "expected");
+    hostport_split(case_get_text(c, "addr", mem), &host, &port, &err);
+    return expect_bool(str_contains(err_str(&err), S("missing port")), c, "expected");
 }
 
 static const char *run_suites(const cJSON *c, struct arena *mem)

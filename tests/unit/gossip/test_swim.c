@@ -486,7 +486,7 @@ static void host_and_port(void **state)
         struct err err = ERR_INIT;
         str host;
         uint16_t port;
-        bool ok = hostport_split(str_c(CASES[i].text), &host, &port, &err);
+        bool ok = advertise_split(str_c(CASES[i].text), &host, &port, &err);
         assert_int_equal(ok, CASES[i].error == NULL);
         if (!ok) {
             check_err(&err, CASES[i].error);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/core/hostport.h"
 #include "tests/support/check.h"
 #include "vmalert/flags/net_flags.h"
 
@@ -13,7 +14,7 @@ static void addresses_are_split_as_go_does(void **state)
         {"a:", "a", "", ""},
         {"[::1]:80", "::1", "80", ""},
         {"[fe80::1%eth0]:http", "fe80::1%eth0", "http", ""},
-        {"", "", "", "address : missing port in address"},
+        {"", "", "", "missing port in address"},
         {"a", "", "", "address a: missing port in address"},
         {"[::1]", "", "", "address [::1]: missing port in address"},
         {"[::1]x:80", "", "", "address [::1]x:80: missing port in address"},
@@ -26,7 +27,7 @@ static void addresses_are_split_as_go_does(void **state)
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
         str host = S(""), port = S("");
         struct err err = ERR_INIT;
-        bool ok = net_split_host_port(str_c(CASES[i].addr), &host, &port, &err);
+        bool ok = hostport_split(str_c(CASES[i].addr), &host, &port, &err);
         check_err(&err, CASES[i].error);
         assert_int_equal(ok, CASES[i].error[0] == '\0');
         check_str(host, str_c(CASES[i].host));

@@ -873,8 +873,8 @@ static void urls_take_the_form_that_is_sent(UNUSED void **state)
         {"http://b%C3%BCcher.test:/a%2Fb", "http://xn--bcher-kva.test/a%2Fb"},
         {"http://[::1]/Disk 95% full", "http://[::1]/Disk%2095%25%20full"},
         {"http://a/b\n", "net/url: invalid control character in URL"},
-        {"http://a%2Fb/", "invalid character in host name"},
-        {"http://me:secret/x@a/", "invalid port after host"},
+        {"http://a%2Fb/", "invalid user info, host or port in URL"},
+        {"http://me:secret/x@a/", "invalid user info, host or port in URL"},
         {"/a?to=http://b/", "unsupported protocol scheme \"\""},
     };
     defer(arena_done) struct arena mem = {0};
