@@ -79,7 +79,8 @@ bool http_url_parse(str text, struct arena *mem, struct http_url *ret, struct er
     str query = str_skip(text, MIN(text.n, str_find(text, '?')));
     text.n -= query.n;
     struct url_pieces pieces = url_cut(text);
-    str scheme = str_slice(text, 0, pieces.scheme.n ? pieces.scheme.n - strlen("://") : 0), port;
+    str scheme = str_slice(text, 0, pieces.scheme.n ? pieces.scheme.n - strlen("://") : 0);
+    str port = S("");
     struct http_url url = {.is_https = str_eq_nocase(scheme, S("https"))};
     if (!url.is_https && !str_eq_nocase(scheme, S("http")))
         return err_set(err, ERR_INVALID, "unsupported protocol scheme \"%.*s\"", STR(scheme));
