@@ -2,6 +2,8 @@
 """Every integration that speaks HTTP and whose address can be chosen tells of one alert, through the
 real HTTP client, to a server that answers as the service does; nothing secret gets into the log."""
 
+import hashlib
+import hmac
 import json
 import time
 import unittest
@@ -95,6 +97,20 @@ receivers:
 """
 
 
+def sns_authorization(path, headers, body):
+    """The signature (AWS Signature Version 4) that a request must have, computed from what has arrived."""
+    names = ["Content-Length", "Content-Type", "Host", "X-Amz-Date"]
+    signed, date = ";".join(names).lower(), headers["X-Amz-Date"]
+    scope = date[:8] + "/eu-west-1/sns/aws4_request"
+    request = ["POST", path, "", *(f"{name.lower()}:{headers[name]}" for name in names), "", signed,
+               hashlib.sha256(body).hexdigest()]
+    text = ["AWS4-HMAC-SHA256", date, scope, hashlib.sha256("\n".join(request).encode()).hexdigest()]
+    key = b"AWS4s3cret"
+    for step in *scope.split("/"), "\n".join(text):
+        key = hmac.digest(key, step.encode(), "sha256")
+    return f"AWS4-HMAC-SHA256 Credential=AKIA/{scope}, SignedHeaders={signed}, Signature={key.hex()}"
+
+
 class Services(mock_http.Server):
     """All of them at one address: keeps what it is asked. `first`: path -> (status, headers, body)
     that the first request gets."""
@@ -159,7 +175,7 @@ class Integrations(unittest.TestCase):
         wait_for("a request to /sns/", lambda: services.to("/sns/"), alive=[am])
         (_, headers, body), = services.to("/sns/")
         self.assertIn("DiskFull", urllib.parse.parse_qs(body.decode())["Message"][0])
-        self.assertTrue(headers["Authorization"].startswith("AWS4-HMAC-SHA256 Credential=AKIA/"))
+        self.assertEqual(headers["Authorization"], sns_authorization("/sns/", headers, body))
         self.assertEqual(am.metric("alertmanager_notifications_failed_total"), 0)
         am.stop()
         self.assertNotIn("s3cret", am.log())

@@ -130,8 +130,8 @@ static size_t sign(struct notify_attempt *a, const struct aws_call *call,
     struct buf path = {.mem = a->mem};
     buf_put_url(&path, &(struct url){.path = u.path, .raw_path = u.raw_path});
     const struct http_header signed_too[] = {
-        {S("Content-Type"), S("application/x-www-form-urlencoded")},
-        {S("Content-Length"), arena_printf(a->mem, "%zu", call->body.n)}};
+        {S("content-length"), arena_printf(a->mem, "%zu", call->body.n)},
+        {S("content-type"), S("application/x-www-form-urlencoded")}};
     return sigv4_sign(&(struct sigv4_request){.method = S("POST"),
                                               .host = host_of(&u),
                                               .path = buf_str(&path),

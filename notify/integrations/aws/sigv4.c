@@ -50,51 +50,12 @@ static void put_query(struct buf *out, str query, struct arena *mem)
     }
 }
 
-struct headers { // names in lower case
-    struct http_header *items;
-    size_t count;
-};
-
-static void add(struct headers *h, str name, str value, struct arena *mem)
+// Appends a header to the canonical request, and its name to the list of signed headers.
+static void put_header(struct buf *out, struct buf *names, str name, str value)
 {
-    struct buf lower = {.mem = mem};
-    struct buf trimmed = {.mem = mem};
-    buf_put_lower(&lower, name);
-    value = str_trim(value);
-    for (size_t i = 0; i < value.n; i++) {
-        if (value.p[i] != ' ' || value.p[i - 1] != ' ')
-            buf_put_c(&trimmed, value.p[i]);
-    }
-    h->items[h->count++] = (struct http_header){buf_str(&lower), buf_str(&trimmed)};
-}
-
-static int compare_headers(const void *a, const void *b)
-{
-    return str_cmp(((const struct http_header *)a)->name, ((const struct http_header *)b)->name);
-}
-
-static struct headers collect(const struct sigv4_request *r, const struct sigv4_credentials *c,
-                              str date, struct arena *mem)
-{
-    struct headers h = {arena_array(mem, struct http_header, r->header_count + SIGV4_HEADERS), 0};
-    add(&h, S("host"), r->host, mem);
-    add(&h, S("x-amz-date"), date, mem);
-    if (c->session_token.n)
-        add(&h, S("x-amz-security-token"), c->session_token, mem);
-    for (size_t i = 0; i < r->header_count; i++)
-        add(&h, r->headers[i].name, r->headers[i].value, mem);
-    qsort(h.items, h.count, sizeof(*h.items), compare_headers);
-    return h;
-}
-
-static str join_names(const struct headers *h, struct arena *mem)
-{
-    struct buf names = {.mem = mem};
-    for (size_t i = 0; i < h->count; i++) {
-        buf_put(&names, i ? S(";") : S(""));
-        buf_put(&names, h->items[i].name);
-    }
-    return buf_str(&names);
+    buf_printf(out, "%.*s:%.*s\n", STR(name), STR(str_trim(value)));
+    buf_put(names, names->n ? S(";") : S(""));
+    buf_put(names, name);
 }
 
 static void put_hex_sha256(struct buf *out, str bytes)
@@ -104,7 +65,7 @@ static void put_hex_sha256(struct buf *out, str bytes)
     buf_put_hex(out, str_from(digest, sizeof(digest)));
 }
 
-static str canonical_request(const struct sigv4_request *r, const struct headers *h, str names,
+static str canonical_request(const struct sigv4_request *r, str date, str token, struct buf *names,
                              struct arena *mem)
 {
     struct buf out = {.mem = mem};
@@ -114,9 +75,13 @@ static str canonical_request(const struct sigv4_request *r, const struct headers
     buf_put_c(&out, '\n');
     put_query(&out, r->query, mem);
     buf_put_c(&out, '\n');
-    for (size_t i = 0; i < h->count; i++)
-        buf_printf(&out, "%.*s:%.*s\n", STR(h->items[i].name), STR(h->items[i].value));
-    buf_printf(&out, "\n%.*s\n", STR(names));
+    for (size_t i = 0; i < r->header_count; i++)
+        put_header(&out, names, r->headers[i].name, r->headers[i].value);
+    put_header(&out, names, S("host"), r->host);
+    put_header(&out, names, S("x-amz-date"), date);
+    if (token.n)
+        put_header(&out, names, S("x-amz-security-token"), token);
+    buf_printf(&out, "\n%.*s\n", STR(buf_str(names)));
     put_hex_sha256(&out, r->body);
     return buf_str(&out);
 }
@@ -152,18 +117,17 @@ size_t sigv4_sign(const struct sigv4_request *r, const struct sigv4_credentials 
                   struct http_header ret[SIGV4_HEADERS])
 {
     str date = format_date(now, mem), day = str_slice(date, 0, 8);
-    struct headers headers = collect(r, c, date, mem);
-    str names = join_names(&headers, mem);
+    struct buf names = {.mem = mem};
     str scope =
         arena_printf(mem, "%.*s/%.*s/%.*s/" TERMINATION, STR(day), STR(region), STR(service));
 
     struct buf text = {.mem = mem};
     buf_printf(&text, ALGORITHM "\n%.*s\n%.*s\n", STR(date), STR(scope));
-    put_hex_sha256(&text, canonical_request(r, &headers, names, mem));
+    put_hex_sha256(&text, canonical_request(r, date, c->session_token, &names, mem));
 
     struct buf authorization = {.mem = mem};
     buf_printf(&authorization, ALGORITHM " Credential=%.*s/%.*s, SignedHeaders=%.*s, Signature=",
-               STR(c->access_key), STR(scope), STR(names));
+               STR(c->access_key), STR(scope), STR(buf_str(&names)));
     put_signature(&authorization, c, day, region, service, buf_str(&text));
 
     size_t count = 0;

@@ -3,7 +3,8 @@
 // API request" in the IAM user guide).
 //
 // Paths are encoded a second time for the signature, as all services but S3 require. They are not
-// normalised.
+// normalised. libcurl's signer is not used, because version 7.88 sends the date header twice when
+// it is given a time, which is needed to correct a wrong clock.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/time.h"
@@ -20,8 +21,8 @@ struct sigv4_request {
     str host;  // as sent: with the port, unless it is the scheme's default
     str path;  // as sent; empty: "/"
     str query; // as sent
-    // Headers to sign in addition to those that signing adds. Their values are trimmed, and runs of
-    // spaces count as one.
+    // Headers to sign in addition to those that signing adds. Their names must be in lower case,
+    // sorted, and before "host" in the alphabet.
     const struct http_header *headers;
     size_t header_count;
     str body;

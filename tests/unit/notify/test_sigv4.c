@@ -12,11 +12,9 @@
     "m8FDrypNC9Yjc8fPOLn9FX9KSYvKTr4rvx3iSIlTJabIQwj2ICCR/oLxBA=="
 
 static const struct http_header FORM[] = {
-    {{"Content-Type", 12}, {"application/x-www-form-urlencoded", 33}}};
+    {{"content-type", 12}, {"application/x-www-form-urlencoded", 33}}};
 static const struct http_header FORM_UTF8[] = {
-    {{"Content-Type", 12}, {"application/x-www-form-urlencoded; charset=utf-8", 48}}};
-static const struct http_header BLANKS[] = {{{"My-Header1", 10}, {" value1", 7}},
-                                            {{"My-Header2", 10}, {" \"a   b   c\"", 12}}};
+    {{"content-type", 12}, {"application/x-www-form-urlencoded; charset=utf-8", 48}}};
 
 struct vector {
     const char *name;
@@ -55,12 +53,6 @@ static const struct vector VECTORS[] = {
      "",
      "content-type;host;x-amz-date",
      "ff11897932ad3f4e8b18135d722051e5ac45fc38421b1da7b9d196a0fe09473a"},
-    {"get-header-value-trim",
-     {.method = {"GET", 3}, .headers = BLANKS, .header_count = 2, AT_EXAMPLE},
-     "service",
-     "",
-     "host;my-header1;my-header2;x-amz-date",
-     "acc3ed3afb60bb290fc8d2dd0098b9911fcaa05412b367055dee359757a9c736"},
     {"post-sts-header-before",
      {.method = {"POST", 4}, AT_EXAMPLE},
      "service",
