@@ -5,6 +5,7 @@
 #include "base/core/utf8.h"
 #include "notify/integrations/email/mail_address.h"
 #include "notify/integrations/email/mime.h"
+#include "tests/support/encoded_word.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -47,11 +48,9 @@ static void check_words(str text, struct arena *mem)
     if (str_eq(all, text))
         return; // plain, or encoded already
     for (bool has_more = true; has_more;) {
-        str decoded;
         has_more = str_cut(all, ' ', &word, &all);
-        if (word.n > 75 || mime_decode_word(word, mem, &decoded) != MIME_WORD)
+        if (!encoded_word_decode(word, &back))
             abort();
-        buf_put(&back, decoded);
     }
     if (!str_eq(buf_str(&back), text))
         abort();

@@ -3,75 +3,35 @@
 
 #include "base/core/utf8.h"
 #include "base/env/addr.h"
-#include "base/env/env.h"
-#include "base/text/go/gofmt.h"
 #include "base/text/unicode.h"
 #include "notify/integrations/email/mime.h"
-
-#define BAD_COMMENT "mail: misformatted parenthetical comment"
 
 struct parser {
     str rest;
     struct arena *mem;
-    struct err *err;
     struct mail_addresses *out;
 };
 
-// ---- characters ---------------------------------------------------------------------------------
+// ---- words --------------------------------------------------------------------------------------
 
-static bool is_vchar(uint32_t r) // visible, or beyond ASCII (RFC 6532)
+static bool is_visible(char c) // or beyond ASCII (RFC 6532)
 {
-    return (r >= '!' && r <= '~') || r >= 0x80;
+    return (uint8_t)c > ' ' && c != 0x7f;
 }
 
-static bool is_blank(uint32_t r)
+static bool is_blank(char c)
 {
-    return r == ' ' || r == '\t';
+    return c == ' ' || c == '\t';
 }
 
-static bool is_one_of(uint32_t r, const char *set)
+static bool is_atom_char(char c) // RFC 5322 §3.2.3, and the dot
 {
-    return r < 0x80 && r != 0 && strchr(set, (int)r) != NULL;
+    return is_visible(c) && !strchr("()<>[]:;@\\,\"", c);
 }
 
-static bool is_atext(uint32_t r)
+static bool is_literal_char(char c)
 {
-    return is_vchar(r) && !is_one_of(r, "()<>[]:;@\\,\"."); // RFC 5322 §3.2.3
-}
-
-static bool is_dot_atext(uint32_t r)
-{
-    return r == '.' || is_atext(r);
-}
-
-static bool is_all_dot_atext(str s)
-{
-    for (size_t i = 0, width; i < s.n; i += width) {
-        if (!is_dot_atext(utf8_decode(str_skip(s, i), &width)))
-            return false;
-    }
-    return true;
-}
-
-// ---- small steps --------------------------------------------------------------------------------
-
-static bool fail(struct parser *p, const char *text)
-{
-    return err_set(p->err, ERR_SYNTAX, "%s", text);
-}
-
-static bool fail_quoting(struct parser *p, const char *what, str s)
-{
-    defer(buf_done) struct buf quoted = {0};
-    gofmt_quoted(&quoted, &(struct gofmt){0}, s);
-    return err_set(p->err, ERR_SYNTAX, "%s: %.*s", what, STR(buf_str(&quoted)));
-}
-
-static bool fail_at_rune(struct parser *p, const char *what, uint32_t rune)
-{
-    defer(buf_done) struct buf quoted = {0};
-    gofmt_char_quoted(&quoted, &(struct gofmt){0}, rune);
-    return err_set(p->err, ERR_SYNTAX, "%s: %.*s", what, STR(buf_str(&quoted)));
+    return is_visible(c) && !strchr("[]\\", c);
 }
 
 static bool is_at(const struct parser *p, char c)
@@ -81,249 +41,104 @@ static bool is_at(const struct parser *p, char c)
 
 static bool consume(struct parser *p, char c)
 {
-    if (!is_at(p, c))
-        return false;
-    p->rest = str_skip(p->rest, 1);
-    return true;
+    bool is_there = is_at(p, c);
+    p->rest = str_skip(p->rest, is_there);
+    return is_there;
 }
 
-static void skip_blanks(struct parser *p)
+static str consume_while(struct parser *p, bool (*is_wanted)(char))
 {
-    while (p->rest.n && is_blank((uint8_t)p->rest.p[0]))
-        p->rest = str_skip(p->rest, 1);
+    str run = str_slice(p->rest, 0, 0);
+    while (run.n < p->rest.n && is_wanted(p->rest.p[run.n]))
+        run.n++;
+    p->rest = str_skip(p->rest, run.n);
+    return run;
 }
 
-// Reads a comment after its '(', and appends its unescaped content to `out` (may be NULL).
-static bool comment(struct parser *p, struct buf *out)
+// Skips blanks and comments. If *name is empty, it becomes the content of the first comment. `name`
+// may be NULL.
+static bool skip_comments(struct parser *p, str *name)
 {
-    for (size_t depth = 1; depth > 0; p->rest = str_skip(p->rest, 1)) {
-        if (p->rest.n == 0)
-            return fail(p, BAD_COMMENT);
-        if (is_at(p, '\\') && p->rest.n > 1)
-            p->rest = str_skip(p->rest, 1);
-        else if (is_at(p, '('))
-            depth++;
-        else if (is_at(p, ')'))
-            depth--;
-        if (out && depth > 0)
-            buf_put_c(out, p->rest.p[0]);
+    for (consume_while(p, is_blank); consume(p, '('); consume_while(p, is_blank)) {
+        struct buf text = {.mem = p->mem};
+        for (size_t depth = 1; depth > 0; p->rest = str_skip(p->rest, 1)) {
+            bool is_escaped = consume(p, '\\');
+            if (p->rest.n == 0)
+                return false;
+            if (!is_escaped)
+                depth = depth + is_at(p, '(') - is_at(p, ')');
+            if (name && name->n == 0 && depth > 0)
+                buf_put_c(&text, p->rest.p[0]);
+        }
+        if (text.n)
+            *name = str_trim(buf_str(&text));
     }
     return true;
 }
 
-static bool skip_comments(struct parser *p)
+// Reads a quoted string, or else an atom with any dots.
+static bool word(struct parser *p, str *ret)
 {
-    skip_blanks(p);
-    while (consume(p, '(')) {
-        if (!comment(p, NULL))
-            return false;
-        skip_blanks(p);
+    if (!consume(p, '"')) {
+        *ret = consume_while(p, is_atom_char);
+        return ret->n > 0;
     }
-    return true;
-}
-
-// ---- words --------------------------------------------------------------------------------------
-
-static bool quoted_string(struct parser *p, str *ret)
-{
     struct buf text = {.mem = p->mem};
-    bool is_escaped = false;
-    for (size_t i = 1, width;; i += width) { // start after the opening quote
-        uint32_t r = utf8_decode(str_skip(p->rest, i), &width);
-        if (width == 0)
-            return fail(p, "mail: unclosed quoted-string");
-        if (r == RUNE_ERROR && width == 1)
-            return fail_quoting(p, "mail: invalid utf-8 in quoted-string", p->rest);
-        if (!is_escaped && r == '"') {
-            p->rest = str_skip(p->rest, i + 1);
-            *ret = buf_str(&text);
-            return true;
-        }
-        if (!is_escaped && r == '\\') {
-            is_escaped = true;
-            continue;
-        }
-        if (!is_vchar(r) && !is_blank(r))
-            return fail_at_rune(p, "mail: bad character in quoted-string", r);
-        buf_put(&text, str_slice(p->rest, i, i + width));
-        is_escaped = false;
+    for (; !consume(p, '"'); p->rest = str_skip(p->rest, 1)) {
+        consume(p, '\\');
+        if (p->rest.n == 0 || !(is_visible(p->rest.p[0]) || is_blank(p->rest.p[0])))
+            return false;
+        buf_put_c(&text, p->rest.p[0]);
     }
-}
-
-static bool dot_atom(struct parser *p, bool is_permissive, str *ret)
-{
-    size_t n = 0;
-    for (size_t width;; n += width) {
-        uint32_t r = utf8_decode(str_skip(p->rest, n), &width);
-        if (r == RUNE_ERROR && width == 1)
-            return fail_quoting(p, "mail: invalid utf-8 in address", p->rest);
-        if (width == 0 || !is_dot_atext(r))
-            break;
-    }
-    if (n == 0)
-        return fail(p, "mail: invalid string");
-    str atom = *ret = str_slice(p->rest, 0, n);
-    p->rest = str_skip(p->rest, n);
-    if (is_permissive)
-        return true;
-    if (atom.p[0] == '.')
-        return fail(p, "mail: leading dot in atom");
-    if (str_contains(atom, S("..")))
-        return fail(p, "mail: double dot in atom");
-    return atom.p[n - 1] != '.' || fail(p, "mail: trailing dot in atom");
-}
-
-static bool decode_word(struct parser *p, str *word, bool *ret_is_encoded)
-{
-    str decoded = {0};
-    enum mime_word kind = mime_decode_word(*word, p->mem, &decoded);
-    if (kind == MIME_UNKNOWN_CHARSET)
-        return fail_quoting(p, "charset not supported", decoded);
-    *ret_is_encoded = kind == MIME_WORD;
-    if (*ret_is_encoded)
-        *word = decoded;
+    *ret = buf_str(&text);
     return true;
 }
 
-static bool phrase_word(struct parser *p, str *ret, bool *ret_is_encoded)
+static bool is_dot_atom(str s)
 {
-    *ret_is_encoded = false;
-    if (is_at(p, '"'))
-        return quoted_string(p, ret);
-    return dot_atom(p, true, ret) && decode_word(p, ret, ret_is_encoded);
+    return s.n && consume_while(&(struct parser){.rest = s}, is_atom_char).n == s.n &&
+           s.p[0] != '.' && s.p[s.n - 1] != '.' && !str_contains(s, S(".."));
 }
 
-// Reads a display name. Its words are joined by spaces, except adjacent encoded words. The name
-// ends where no further word can be read. It is an error if not even one word can be read.
+// Reads a display name, which may be empty, up to the '<' of an address or the ':' of a group.
 static bool phrase(struct parser *p, str *ret)
 {
-    struct buf out = {.mem = p->mem};
-    size_t words = 0;     // a run of encoded words counts as one, once it has ended
-    size_t row_bytes = 0; // the length of the current run of encoded words
-    for (;;) {
-        str word = S("");
-        bool is_encoded;
-        if (words > 0 && !skip_comments(p))
-            return false;
-        skip_blanks(p);
-        if (p->rest.n == 0)
+    struct buf name = {.mem = p->mem};
+    for (str next; skip_comments(p, NULL); buf_put(&name, next)) {
+        *ret = buf_str(&name);
+        if (is_at(p, '<') || is_at(p, ':'))
+            return true;
+        if (!word(p, &next))
             break;
-        if (!phrase_word(p, &word, &is_encoded)) {
-            if (words == 0 && row_bytes == 0)
-                return err_wrap(p->err, "mail: missing word in phrase");
-            err_clear(p->err);
-            break;
-        }
-        if (is_encoded) {
-            if (row_bytes == 0 && words > 0 && word.n)
-                buf_put_c(&out, ' ');
-            row_bytes += word.n;
-        } else {
-            words += row_bytes > 0;
-            row_bytes = 0;
-            if (words++ > 0)
-                buf_put_c(&out, ' ');
-        }
-        buf_put(&out, word);
+        buf_put(&name, name.n ? S(" ") : S(""));
     }
-    *ret = buf_str(&out);
-    return true;
-}
-
-// Reads the comment after a bare address as its display name. The input is at the '('.
-static bool comment_name(struct parser *p, str *ret)
-{
-    struct buf text = {.mem = p->mem}, out = {.mem = p->mem};
-    consume(p, '(');
-    if (!comment(p, &text))
-        return false;
-    str all = buf_str(&text);
-    size_t words = 0;
-    for (size_t i = 0, to; i < all.n; i = to) {
-        to = i + 1;
-        if (is_blank((uint8_t)all.p[i]))
-            continue;
-        while (to < all.n && !is_blank((uint8_t)all.p[to]))
-            to++;
-        str word = str_slice(all, i, to);
-        bool is_encoded;
-        if (!decode_word(p, &word, &is_encoded))
-            return false;
-        if (words++ > 0)
-            buf_put_c(&out, ' ');
-        buf_put(&out, word);
-    }
-    *ret = buf_str(&out);
-    return true;
+    return false;
 }
 
 // ---- addresses ----------------------------------------------------------------------------------
 
-static bool domain_literal(struct parser *p, str *ret)
-{
-    str from = p->rest;
-    struct addr ip;
-    consume(p, '[');
-    for (;;) {
-        size_t width;
-        uint32_t r = utf8_decode(p->rest, &width);
-        if (width == 0)
-            return fail(p, "mail: unclosed domain-literal");
-        if (r == ']')
-            break;
-        if (r == RUNE_ERROR && width == 1)
-            return fail_quoting(p, "mail: invalid utf-8 in domain-literal", p->rest);
-        if (!is_vchar(r) || r == '[' || r == '\\')
-            return fail_at_rune(p, "mail: bad character in domain-literal", r);
-        p->rest = str_skip(p->rest, width);
-    }
-    size_t n = from.n - p->rest.n;
-    consume(p, ']');
-    str inside = str_slice(from, 1, n);
-    if (!addr_parse_ip(inside, &ip))
-        return fail_quoting(p, "mail: invalid IP address in domain-literal", inside);
-    *ret = str_slice(from, 0, n + 1);
-    return true;
-}
-
-static bool local_part(struct parser *p, str *ret)
-{
-    skip_blanks(p);
-    if (p->rest.n == 0)
-        return fail(p, "mail: no addr-spec");
-    if (!is_at(p, '"'))
-        return dot_atom(p, false, ret);
-    return (quoted_string(p, ret) && ret->n) || fail(p, "mail: empty quoted string in addr-spec");
-}
-
 static bool domain(struct parser *p, str *ret)
 {
-    skip_blanks(p);
-    if (p->rest.n == 0)
-        return fail(p, "mail: no domain in addr-spec");
-    return is_at(p, '[') ? domain_literal(p, ret) : dot_atom(p, false, ret);
+    struct addr ip;
+    consume_while(p, is_blank);
+    *ret = p->rest;
+    bool ok = consume(p, '[')
+                  ? addr_parse_ip(consume_while(p, is_literal_char), &ip) && consume(p, ']')
+                  : is_dot_atom(consume_while(p, is_atom_char));
+    ret->n -= p->rest.n;
+    return ok;
 }
 
 static bool addr_spec(struct parser *p, str *ret)
 {
-    str before = p->rest, local = S(""), at = S("");
-    bool ok = local_part(p, &local) &&
-              (consume(p, '@') || fail(p, "mail: missing @ in addr-spec")) && domain(p, &at);
-    if (!ok) {
-        p->rest = before;
+    str local, host;
+    consume_while(p, is_blank);
+    bool is_quoted = is_at(p, '"');
+    if (!word(p, &local) || !(is_quoted ? local.n > 0 : is_dot_atom(local)) || !consume(p, '@') ||
+        !domain(p, &host))
         return false;
-    }
-    *ret = arena_printf(p->mem, "%.*s@%.*s", STR(local), STR(at));
-    return true;
-}
-
-static bool add(struct parser *p, str name, str address)
-{
-    struct mail_addresses *out = p->out;
-    if (out->count >= MAIL_ADDRESSES_MAX)
-        return err_set(p->err, ERR_LIMIT, "mail: more than %d addresses", MAIL_ADDRESSES_MAX);
-    vec_push_in(out, p->mem, (struct mail_address){name, address});
-    return true;
+    *ret = arena_printf(p->mem, "%.*s@%.*s", STR(local), STR(host));
+    return utf8_is_valid(*ret);
 }
 
 static bool mailbox_or_group(struct parser *p, bool may_be_group);
@@ -331,64 +146,58 @@ static bool mailbox_or_group(struct parser *p, bool may_be_group);
 // Reads a group's members after "name:", up to and including the ';'.
 static bool group(struct parser *p)
 {
-    skip_blanks(p);
-    if (consume(p, ';'))
-        return skip_comments(p);
-    for (;;) {
-        skip_blanks(p);
-        if (!mailbox_or_group(p, false) || !skip_comments(p))
+    consume_while(p, is_blank);
+    for (bool has_more = !is_at(p, ';'); has_more; has_more = consume(p, ',')) {
+        if (!mailbox_or_group(p, false))
             return false;
-        if (consume(p, ';'))
-            return skip_comments(p);
-        if (!consume(p, ','))
-            return fail(p, "mail: expected comma");
     }
+    return consume(p, ';') && skip_comments(p, NULL);
 }
 
-// Reads one mailbox, or a group if may_be_group is set. A bare address is tried first, because its
-// grammar is the narrower one.
+// A bare address is tried first, because its grammar is the narrower one.
 static bool mailbox_or_group(struct parser *p, bool may_be_group)
 {
-    str name = S(""), address = S("");
-    skip_blanks(p);
-    if (p->rest.n == 0)
-        return fail(p, "mail: no address");
-    if (addr_spec(p, &address)) {
-        skip_blanks(p);
-        return (!is_at(p, '(') || comment_name(p, &name)) && add(p, name, address);
+    struct mail_address mailbox = {S(""), S("")};
+    str start = p->rest;
+    if (!addr_spec(p, &mailbox.address)) {
+        p->rest = start;
+        if (!phrase(p, &mailbox.name))
+            return false;
+        if (may_be_group && consume(p, ':'))
+            return group(p);
+        if (!consume(p, '<') || !addr_spec(p, &mailbox.address) || !consume(p, '>'))
+            return false;
     }
-    err_clear(p->err);
-    if (!is_at(p, '<') && !phrase(p, &name))
+    if (!skip_comments(p, &mailbox.name))
         return false;
-    skip_blanks(p);
-    if (may_be_group && consume(p, ':'))
-        return group(p);
-    if (!consume(p, '<'))
-        return fail(p, is_all_dot_atext(name) ? "mail: missing '@' or angle-addr"
-                                              : "mail: no angle-addr");
-    if (!addr_spec(p, &address))
-        return false;
-    return (consume(p, '>') || fail(p, "mail: unclosed angle-addr")) && add(p, name, address);
+    vec_push_in(p->out, p->mem, mailbox);
+    return p->out->count <= MAIL_ADDRESSES_MAX;
+}
+
+static bool is_separator(char c)
+{
+    return c == ',' || is_blank(c);
 }
 
 bool mail_addresses_parse(str list, struct arena *mem, struct mail_addresses *ret, struct err *err)
 {
-    struct err ignored = ERR_INIT;
-    struct parser p = {.rest = list, .mem = mem, .err = err ? err : &ignored, .out = ret};
+    struct parser p = {.rest = list, .mem = mem, .out = ret};
     *ret = (struct mail_addresses){0};
-    for (;;) {
-        skip_blanks(&p);
-        if (consume(&p, ','))
+    consume_while(&p, is_separator);
+    if (p.rest.n == 0)
+        return err_set(err, ERR_SYNTAX, "mail: no address");
+    for (; p.rest.n; consume_while(&p, is_separator)) {
+        str item = p.rest;
+        if (mailbox_or_group(&p, true) && (p.rest.n == 0 || is_at(&p, ',')))
             continue;
-        if (!mailbox_or_group(&p, true) || !skip_comments(&p))
-            return false;
-        if (p.rest.n && !is_at(&p, ','))
-            return fail(&p, "mail: expected comma");
-        while (consume(&p, ','))
-            skip_blanks(&p);
-        if (p.rest.n == 0)
-            return true;
+        if (ret->count > MAIL_ADDRESSES_MAX)
+            return err_set(err, ERR_LIMIT, "mail: more than %d addresses", MAIL_ADDRESSES_MAX);
+        return err_set(err, ERR_SYNTAX,
+                       "mail: expected user@domain or Name <user@domain>, with commas between "
+                       "addresses, at \"%.*s\"",
+                       STR(item));
     }
+    return true;
 }
 
 // ---- writing ------------------------------------------------------------------------------------
@@ -406,18 +215,27 @@ str mail_addresses_trim(str list, struct arena *mem)
     return buf_str(&line);
 }
 
-static void put_mailbox(struct buf *b, const struct mail_address *mailbox, struct arena *mem)
+// Returns true for a name that consists of encoded words and other atoms. Quotes would keep the
+// recipient's program from decoding it.
+static bool is_encoded(str name)
 {
-    str local, host, atom;
-    if (mailbox->name.n) {
-        buf_put_display_name(b, mailbox->name);
-        buf_put_c(b, ' ');
+    for (size_t i = 0; i < name.n; i++) {
+        if (!is_atom_char(name.p[i]) && name.p[i] != ' ')
+            return false;
     }
-    buf_put_c(b, '<');
+    return str_is_ascii(name) && str_contains(name, S("=?"));
+}
+
+static void put_mailbox(struct buf *b, const struct mail_address *mailbox)
+{
+    str local, host;
+    if (is_encoded(mailbox->name))
+        buf_put(b, mailbox->name);
+    else if (mailbox->name.n)
+        buf_put_display_name(b, mailbox->name);
+    buf_put(b, mailbox->name.n ? S(" <") : S("<"));
     str_cut_last(mailbox->address, '@', &local, &host);
-    struct err ignored = ERR_INIT;
-    struct parser p = {.rest = local, .mem = mem, .err = &ignored};
-    if (dot_atom(&p, false, &atom) && p.rest.n == 0)
+    if (is_dot_atom(local))
         buf_put(b, local);
     else
         buf_put_mail_quoted(b, local);
@@ -433,7 +251,7 @@ void buf_put_mail_addresses(struct buf *b, str list, struct arena *mem)
     }
     for (size_t i = 0; i < parsed.count; i++) {
         buf_put(b, i ? S(", ") : S(""));
-        put_mailbox(b, &parsed.items[i], mem);
+        put_mailbox(b, &parsed.items[i]);
     }
     if (parsed.count == 0) { // an empty group, "name:;"
         buf_put_display_name(b, str_slice(list, 0, str_find(list, ':')));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // mail_address.h: parses lists of mail addresses (RFC 5322 §3.4): "a@b", "Name <a@b>", comments,
-// groups, encoded words, UTF-8. What is accepted, and the error texts, follow Go's net/mail.
+// groups, encoded words, UTF-8. It accepts every list that upstream accepts.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/buf.h"
@@ -10,7 +10,7 @@
 #define MAIL_ADDRESSES_MAX 1000 // per list
 
 struct mail_address {
-    str name;    // the display name; may be empty
+    str name;    // the display name, with its encoded words undecoded; may be empty
     str address; // "local@domain", without quotes around the local part
 };
 
@@ -18,8 +18,8 @@ struct mail_addresses {
     VEC_MEMBERS(struct mail_address);
 };
 
-// The result is allocated in `mem`. An empty group gives no address. Errors: ERR_SYNTAX "mail: no
-// address", "mail: missing '@' or angle-addr" …; ERR_LIMIT.
+// The result is allocated in `mem`. An empty group gives no address. Errors: ERR_SYNTAX, with the
+// text at which the mistake is; ERR_LIMIT.
 bool mail_addresses_parse(str list, struct arena *mem, struct mail_addresses *ret, struct err *err);
 
 // Returns a rendered list on one line, without white space or commas around it.

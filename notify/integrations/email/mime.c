@@ -3,7 +3,6 @@
 
 #include "base/core/utf8.h"
 #include "base/env/env.h"
-#include "base/text/encode.h"
 
 #define WORD_OPEN        "=?utf-8?q?"
 #define WORD_CLOSE       "?="
@@ -108,70 +107,6 @@ void buf_put_folded(struct buf *b, str header)
         line_bytes += word.n;
         header = str_skip(header, word.n);
     }
-}
-
-static bool decode_q(str text, struct buf *out)
-{
-    for (size_t i = 0; i < text.n; i++) {
-        char c = text.p[i];
-        if (c == '=') {
-            if (text.n - i < 3 || !base16_decode(str_slice(text, i + 1, i + 3), out))
-                return false;
-            i += 2;
-        } else if ((c >= ' ' && c <= '~') || c == '\n' || c == '\r' || c == '\t') {
-            buf_put_c(out, (char)(c == '_' ? ' ' : c));
-        } else {
-            return false;
-        }
-    }
-    return true;
-}
-
-static size_t count_of(str s, char c)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < s.n; i++)
-        count += s.p[i] == c;
-    return count;
-}
-
-static enum mime_word to_utf8(str charset, str content, struct arena *mem, str *ret)
-{
-    bool is_ascii = str_eq_nocase(charset, S("us-ascii"));
-    if (str_eq_nocase(charset, S("utf-8"))) {
-        *ret = content;
-        return MIME_WORD;
-    }
-    struct buf out = {.mem = mem};
-    if (!is_ascii && !str_eq_nocase(charset, S("iso-8859-1"))) {
-        buf_put_lower(&out, charset);
-        *ret = buf_str(&out);
-        return MIME_UNKNOWN_CHARSET;
-    }
-    for (size_t i = 0; i < content.n; i++) {
-        uint8_t c = (uint8_t)content.p[i];
-        buf_put_rune(&out, is_ascii && c >= 0x80 ? RUNE_ERROR : c);
-    }
-    *ret = buf_str(&out);
-    return MIME_WORD;
-}
-
-enum mime_word mime_decode_word(str word, struct arena *mem, str *ret)
-{
-    str charset, encoding, text;
-    if (word.n < 8 || !str_starts(word, S("=?")) || !str_ends(word, S("?=")) ||
-        count_of(word, '?') != 4)
-        return MIME_NO_WORD;
-    str_cut(str_slice(word, 2, word.n - 2), '?', &charset, &text);
-    str_cut(text, '?', &encoding, &text);
-    if (charset.n == 0 || encoding.n != 1)
-        return MIME_NO_WORD;
-    struct buf content = {.mem = mem};
-    char method = encoding.p[0];
-    bool is_base64 = method == 'B' || method == 'b', is_q = method == 'Q' || method == 'q';
-    if (!(is_base64 && base64_decode(text, &content)) && !(is_q && decode_q(text, &content)))
-        return MIME_NO_WORD;
-    return to_utf8(charset, buf_str(&content), mem, ret);
 }
 
 // ---- quoted-printable ---------------------------------------------------------------------------

@@ -2,7 +2,6 @@
 // mime.h: the encodings for mail: encoded words in headers (RFC 2047), quoted-printable (RFC 2045
 // §6.7) and multipart bodies (RFC 2046 §5.1). The output is the same as that of Go's mime packages.
 #pragma once
-#include "base/core/arena.h"
 #include "base/core/buf.h"
 #include "base/core/err.h"
 
@@ -23,12 +22,6 @@ void buf_put_mail_quoted(struct buf *b, str text); // RFC 5322 §3.2.4
 // Appends a header without its final line break. A header above the line limit (998 characters, RFC
 // 5322 §2.1.1) is folded at spaces.
 void buf_put_folded(struct buf *b, str header);
-
-enum mime_word { MIME_NO_WORD, MIME_WORD, MIME_UNKNOWN_CHARSET };
-
-// Decodes one encoded word in UTF-8, ISO-8859-1 or US-ASCII. For MIME_UNKNOWN_CHARSET, *ret is the
-// charset's name in lower case.
-enum mime_word mime_decode_word(str word, struct arena *mem, str *ret);
 
 // ---- bodies -------------------------------------------------------------------------------------
 

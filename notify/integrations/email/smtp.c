@@ -97,7 +97,7 @@ static const char *step_name(const struct smtp *c)
 void smtp_fail(struct smtp *c)
 {
     if (c->state == SMTP_AUTH)
-        err_wrap(&c->err, "%s auth", smtp_auth_type(c->auth.mechanism));
+        err_wrap(&c->err, "%s auth", smtp_auth_name(c->auth.mechanism));
     else
         err_wrap(&c->err, "%s", step_name(c));
     c->has_no_response = c->state == SMTP_BODY;
@@ -165,7 +165,7 @@ static void on_close(void *owner, const struct err *why)
     if (c->state != SMTP_OVER) {
         c->err = *why;
         if (why->code == ERR_NONE)
-            err_set(&c->err, ERR_NETWORK, "EOF");
+            err_set(&c->err, ERR_NETWORK, "the server closed the connection");
         smtp_fail(c);
     }
     finish_event(c);
@@ -208,7 +208,6 @@ struct smtp *smtp_start(const struct smtp_options *opt)
     struct smtp *c = mem_new(struct smtp);
     c->opt = *opt;
     err_clear(&c->err);
-    err_clear(&c->hello_err);
     err_clear(&c->rejection);
     timer_init(&c->timer, on_timer, c);
     c->connecting = (struct connecting){.env = opt->env};

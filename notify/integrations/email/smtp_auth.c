@@ -6,20 +6,19 @@
 
 static const struct mechanism {
     const char *name;
-    const char *type;
     const char *missing;
     enum smtp_secret secret;
 } MECHANISMS[] = {
-    [SMTP_NO_AUTH] = {"", "", "", SMTP_PASSWORD},
-    [SMTP_CRAM_MD5] = {"CRAM-MD5", "*smtp.cramMD5Auth", "secret", SMTP_SHARED_SECRET},
-    [SMTP_PLAIN] = {"PLAIN", "*smtp.plainAuth", "password", SMTP_PASSWORD},
-    [SMTP_LOGIN] = {"LOGIN", "*email.loginAuth", "password", SMTP_PASSWORD},
-    [SMTP_XOAUTH2] = {"XOAUTH2", "XOAUTH2", "token", SMTP_TOKEN},
+    [SMTP_NO_AUTH] = {"", "", SMTP_PASSWORD},
+    [SMTP_CRAM_MD5] = {"CRAM-MD5", "secret", SMTP_SHARED_SECRET},
+    [SMTP_PLAIN] = {"PLAIN", "password", SMTP_PASSWORD},
+    [SMTP_LOGIN] = {"LOGIN", "password", SMTP_PASSWORD},
+    [SMTP_XOAUTH2] = {"XOAUTH2", "token", SMTP_TOKEN},
 };
 
-const char *smtp_auth_type(enum smtp_mechanism m)
+const char *smtp_auth_name(enum smtp_mechanism m)
 {
-    return MECHANISMS[m].type;
+    return MECHANISMS[m].name;
 }
 
 // ---- choosing -----------------------------------------------------------------------------------

@@ -33,8 +33,7 @@ struct smtp_auth {
 bool smtp_auth_choose(str offered, const struct smtp_login *login, struct smtp_auth *ret,
                       struct err *err);
 
-// Returns the mechanism's name in upstream's errors, e.g. "*smtp.plainAuth".
-const char *smtp_auth_type(enum smtp_mechanism m);
+const char *smtp_auth_name(enum smtp_mechanism m); // such as "PLAIN"
 
 // Appends the AUTH command, without its line break. `is_safe` means that the connection is
 // encrypted or local. PLAIN and XOAUTH2 fail with "unencrypted connection" otherwise.

@@ -33,7 +33,6 @@ struct smtp {
     bool is_encrypted;
     struct smtp_reader reader;
     struct buf extensions; // the text of the reply to EHLO
-    struct err hello_err;  // the server's rejection of "HELO localhost", reported at the MAIL step
     struct smtp_auth auth;
     unsigned auth_rounds;
     struct smtp_mail mail;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/email/smtp_reply.h"
 
-#include "base/text/go/gofmt.h"
-
 void smtp_reader_clear(struct smtp_reader *r)
 {
     buf_clear(&r->line);
@@ -17,36 +15,23 @@ void smtp_reader_done(struct smtp_reader *r)
     buf_done(&r->text);
 }
 
-static enum smtp_read fail(const char *what, str line, struct err *err)
-{
-    defer(buf_done) struct buf quoted = {0};
-    gofmt_quoted(&quoted, &(struct gofmt){0}, line);
-    err_set(err, ERR_SYNTAX, "%s: %.*s", what, STR(buf_str(&quoted)));
-    return SMTP_READ_FAILED;
-}
-
-static bool has_separator(str line)
-{
-    return line.n >= 4 && (line.p[3] == ' ' || line.p[3] == '-');
-}
-
 // Returns the reply code at the start of a line, or 0.
 static unsigned code_of(str line)
 {
     uint64_t code;
-    return has_separator(line) && str_to_u64(str_slice(line, 0, 3), &code) && code >= 100
-               ? (unsigned)code
-               : 0;
+    bool has_separator = line.n >= 4 && (line.p[3] == ' ' || line.p[3] == '-');
+    return has_separator && str_to_u64(str_slice(line, 0, 3), &code) && code >= 100 ? (unsigned)code
+                                                                                    : 0;
 }
 
 static enum smtp_read take_line(struct smtp_reader *r, str line, struct err *err)
 {
     unsigned code = code_of(line);
     if (r->code == 0) {
-        if (!has_separator(line))
-            return fail("short response", line, err);
-        if (code == 0)
-            return fail("invalid response code", line, err);
+        if (code == 0) {
+            err_set(err, ERR_SYNTAX, "not an SMTP reply: \"%.*s\"", STR(line));
+            return SMTP_READ_FAILED;
+        }
         r->code = code;
     } else {
         buf_put_c(&r->text, '\n');

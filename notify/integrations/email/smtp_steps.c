@@ -23,12 +23,12 @@ static void say(struct smtp *c, enum smtp_state state, const char *command, str 
 {
     c->state = state;
     if (str_find(argument, '\r') != STR_NONE || str_find(argument, '\n') != STR_NONE) {
-        err_set(&c->err, ERR_INVALID, "smtp: A line must not contain CR or LF");
+        err_set(&c->err, ERR_INVALID, "the command contains a line break");
         smtp_fail(c);
         return;
     }
     if (!c->stream) { // the connection closed after the last reply
-        err_set(&c->err, ERR_NETWORK, "EOF");
+        err_set(&c->err, ERR_NETWORK, "the server closed the connection");
         smtp_fail(c);
         return;
     }
@@ -134,9 +134,6 @@ static void begin_mail(struct smtp *c)
     c->state = SMTP_MAIL;
     if (!c->opt.compose(c->opt.owner, bytes_max(c), &c->mail, &c->err)) {
         smtp_fail_plainly(c, false);
-    } else if (c->hello_err.code != ERR_NONE) {
-        c->err = c->hello_err;
-        smtp_fail(c);
     } else {
         bool is_8bit = offers(c, S("8BITMIME"), NULL);
         bool is_utf8 = needs_utf8(&c->mail) && offers(c, S("SMTPUTF8"), NULL);
@@ -244,11 +241,8 @@ static void on_hello_reply(struct smtp *c, const struct smtp_reply *reply)
         on_hello_over(c);
     } else if (c->state == SMTP_EHLO) {
         smtp_say_hello(c, SMTP_HELO);
-    } else if (c->opt.hello.n) {
-        fail_with_reply(c, reply);
     } else {
-        smtp_reply_error(reply, &c->hello_err);
-        on_hello_over(c);
+        fail_with_reply(c, reply);
     }
 }
 

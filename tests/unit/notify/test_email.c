@@ -158,8 +158,12 @@ static void what_cannot_be_rendered_is_not_begun(void **state)
         {"a@b", "{{ .X }}", "s", "t", "h", "execute 'to' template: "},
         {"a@b, c@d", "x", "{{ .X }}", "t", "h", "must be exactly one 'from' address (got: 2)"},
         {"x:;", "x", "s", "t", "h", "must be exactly one 'from' address (got: 0)"},
-        {"x", "x", "s", "t", "h", "parse 'from' addresses: mail: missing '@' or angle-addr"},
-        {"a@b", "x", "{{ .X }}", "t", "h", "parse 'to' addresses: mail: missing '@' or angle-addr"},
+        {"x", "x", "s", "t", "h",
+         "parse 'from' addresses: mail: expected user@domain or Name "
+         "<user@domain>, with commas between addresses, at \"x\""},
+        {"a@b", "x", "{{ .X }}", "t", "h",
+         "parse 'to' addresses: mail: expected user@domain or Name "
+         "<user@domain>, with commas between addresses, at \"x\""},
     };
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
         struct desk d;

@@ -26,19 +26,12 @@ static void lists_are_read(void **state)
         {"\"a \\\" b\"@c", "<a \" b@c>"},
         {"J. R. <a@b>", "J. R.<a@b>"},
         {"a@b (Ann (the) Other)", "Ann (the) Other<a@b>"},
-        {"a@b (=?utf-8?q?=C3=A9?= x)", "\xc3\xa9 x<a@b>"},
-        {"=?utf-8?q?=C3=A9?= =?utf-8?q?b?= c <a@b>", "\xc3\xa9"
-                                                     "b c<a@b>"},
+        {"=?koi8-r?q?a?= b <a@b>", "=?koi8-r?q?a?= b<a@b>"},
         {"=?nonsense <a@b>", "=?nonsense<a@b>"},
         {"Ann (comment) Other <a@b>", "Ann Other<a@b>"},
         {"team: a@b, Ann <c@d>;, e@f", "<a@b>, Ann<c@d>, <e@f>"},
         {"nobody:;", ""},
         {"a@b (x \\) y)", "x ) y<a@b>"},
-        {"Ann =?utf-8?q?b?= =?utf-8?q?c?= <a@b>", "Ann bc<a@b>"},
-        {"Ann =?utf-8?q?"
-         "?= <a@b>",
-         "Ann<a@b>"},
-        {"=?utf-8?q?b?= <a@b>", "b<a@b>"},
         {"\"\uFFFD\" <\uFFFD@b>", "\uFFFD<\uFFFD@b>"},
         {"\xc3\xbc@\xc3\xa9.example", "<\xc3\xbc@\xc3\xa9.example>"},
         {"a@[127.0.0.1], b@[fd00::1]", "<a@[127.0.0.1]>, <b@[fd00::1]>"},
@@ -56,58 +49,61 @@ static void lists_are_read(void **state)
     }
 }
 
-static void mistakes_are_named(void **state)
+static void check_mistake(str list, str why)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct mail_addresses parsed;
+    struct err err = ERR_INIT;
+    assert_false(mail_addresses_parse(list, &mem, &parsed, &err));
+    assert_int_equal(err.code, ERR_SYNTAX);
+    check_str(err_str(&err), why);
+}
+
+static void mistakes_are_shown(void **state)
 {
     (void)state;
-    static const struct {
-        const char *list, *why;
-    } CASES[] = {
-        {"", "mail: no address"},
-        {" , ,", "mail: no address"},
-        {"xxx", "mail: missing '@' or angle-addr"},
-        {"Ann Other", "mail: no angle-addr"},
-        {"a@b c@d", "mail: expected comma"},
-        {"Ann <a@b", "mail: unclosed angle-addr"},
-        {"Ann <>", "mail: invalid string"},
-        {"<a>", "mail: missing @ in addr-spec"},
-        {"<a@>", "mail: invalid string"},
-        {"<a@", "mail: no domain in addr-spec"},
-        {"<", "mail: no addr-spec"},
-        {"<.a@b>", "mail: leading dot in atom"},
-        {"<a..b@c>", "mail: double dot in atom"},
-        {"<a.@b>", "mail: trailing dot in atom"},
-        {"<\"\"@b>", "mail: empty quoted string in addr-spec"},
-        {"a@[x]", "mail: missing '@' or angle-addr"},
-        {"<a@[x]>", "mail: invalid IP address in domain-literal: \"x\""},
-        {"<a@[x", "mail: unclosed domain-literal"},
-        {"<a@[x y]>", "mail: bad character in domain-literal: ' '"},
-        {"<a@[\xff]>", "mail: invalid utf-8 in domain-literal: \"\\xff]>\""},
-        {"a@b (x", "mail: misformatted parenthetical comment"},
-        {"<a@b> (x", "mail: misformatted parenthetical comment"},
-        {"\xff@b", "mail: missing word in phrase: mail: invalid utf-8 in address: \"\\xff@b\""},
-        {"\"a\x01\" <a@b>",
-         "mail: missing word in phrase: mail: bad character in quoted-string: '\\x01'"},
-        {"\"a <a@b>", "mail: missing word in phrase: mail: unclosed quoted-string"},
-        {"=?koi8-r?q?a?= <a@b>", "mail: missing word in phrase: charset not supported: \"koi8-r\""},
-        {"a@b (=?koi8-r?q?a?=)", "charset not supported: \"koi8-r\""},
-        {"\"\xff\" <a@b>", "mail: missing word in phrase: mail: invalid utf-8 in quoted-string: "
-                           "\"\\\"\\xff\\\" <a@b>\""},
-        {"<a@[[]>", "mail: bad character in domain-literal: '['"},
-        {"<a@[\\]>", "mail: bad character in domain-literal: '\\\\'"},
-        {"Ann (x <a@b>", "mail: misformatted parenthetical comment"},
-        {"a@b (x\\", "mail: misformatted parenthetical comment"},
-        {"team: <a@b> (x;", "mail: misformatted parenthetical comment"},
-        {"team: a@b", "mail: expected comma"},
-        {"team: x: a@b;;", "mail: missing '@' or angle-addr"},
-        {"team: a@b; c@d", "mail: expected comma"},
-    };
-    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
-        struct arena mem = {0};
-        struct mail_addresses list;
-        struct err err = ERR_INIT;
-        assert_false(mail_addresses_parse(str_c(CASES[i].list), &mem, &list, &err));
-        check_str(err_str(&err), str_c(CASES[i].why));
-        arena_done(&mem);
+    static const char *const MISTAKES[] = {"xxx",
+                                           "Ann Other",
+                                           "a@b c@d",
+                                           "Ann <a@b",
+                                           "Ann <>",
+                                           "<a>",
+                                           "<a@>",
+                                           "<a@",
+                                           "<",
+                                           "<.a@b>",
+                                           "<a..b@c>",
+                                           "<a.@b>",
+                                           "<\"\"@b>",
+                                           "a@[x]",
+                                           "<a@[x]>",
+                                           "<a@[x",
+                                           "<a@[x y]>",
+                                           "<a@[\xff]>",
+                                           "a@b (x",
+                                           "<a@b> (x",
+                                           "\xff@b",
+                                           "\"a\x01\" <a@b>",
+                                           "\"a <a@b>",
+                                           "<a@[[]>",
+                                           "<a@[\\]>",
+                                           "Ann (x <a@b>",
+                                           "a@b (x\\",
+                                           "team: <a@b> (x;",
+                                           "team: a@b",
+                                           "team: x: a@b;;",
+                                           "team: a@b; c@d"};
+    defer(arena_done) struct arena mem = {0};
+    check_mistake(S(""), S("mail: no address"));
+    check_mistake(S(" , ,"), S("mail: no address"));
+    for (size_t i = 0; i < ARRAY_LEN(MISTAKES); i++) {
+        struct err why = ERR_INIT; // err_set escapes a quoted argument
+        err_set(&why, ERR_SYNTAX,
+                "mail: expected user@domain or Name <user@domain>, with commas between "
+                "addresses, at \"%.*s\"",
+                (int)strlen(MISTAKES[i]), MISTAKES[i]);
+        check_mistake(str_c(MISTAKES[i]), err_str(&why));
+        check_mistake(arena_printf(&mem, "good@b, %s", MISTAKES[i]), err_str(&why));
     }
 }
 
@@ -137,6 +133,8 @@ static void headers_encode_only_the_names(void **state)
     } CASES[] = {
         {"é <\"a\\\"\\\\\"@b>", "=?utf-8?q?=C3=A9?= <\"a\\\"\\\\\"@b>"},
         {"é <\"a.\"@b>", "=?utf-8?q?=C3=A9?= <\"a.\"@b>"},
+        {"=?utf-8?q?Zo=C3=AB?= <a@b>, c@d (é), Ann <e@f>",
+         "=?utf-8?q?Zo=C3=AB?= <a@b>, =?utf-8?q?=C3=A9?= <c@d>, \"Ann\" <e@f>"},
         {"é:;", "=?utf-8?q?=C3=A9?= :;"},
         {"é", "=?utf-8?q?=C3=A9?="},
     };
@@ -153,7 +151,7 @@ int test_mail_address(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lists_are_read),
-        cmocka_unit_test(mistakes_are_named),
+        cmocka_unit_test(mistakes_are_shown),
         cmocka_unit_test(lists_have_a_limit),
         cmocka_unit_test(headers_encode_only_the_names),
     };

@@ -4,6 +4,7 @@
 
 #include "base/text/encode.h"
 #include "tests/support/check.h"
+#include "tests/support/encoded_word.h"
 #include "tests/support/fake_env.h"
 
 static void headers_of_plain_ascii_stay(void **state)
@@ -41,17 +42,14 @@ static void words_have_at_most_75_characters_and_whole_runes(void **state)
         str word, rest = buf_str(&out);
         bool has_more = true;
         defer(buf_done) struct buf decoded = {0};
-        struct arena mem = {0};
         while (has_more) {
-            str text;
+            size_t start = decoded.n;
             has_more = str_cut(rest, ' ', &word, &rest);
-            assert_true(word.n <= 75);
-            assert_int_equal(mime_decode_word(word, &mem, &text), MIME_WORD);
-            assert_true(text.n && (text.p[0] == 'x' || text.p[0] == '\xe6'));
-            buf_put(&decoded, text);
+            assert_true(encoded_word_decode(word, &decoded));
+            assert_true(decoded.n > start &&
+                        (decoded.p[start] == 'x' || decoded.p[start] == '\xe6'));
         }
         check_str(buf_str(&decoded), buf_str(&value));
-        arena_done(&mem);
     }
 }
 
@@ -73,42 +71,6 @@ static void long_headers_are_folded(void **state)
     buf_clear(&out);
     buf_put_folded(&out, S("Subject: short  one "));
     check_str(buf_str(&out), S("Subject: short  one "));
-}
-
-static void words_are_decoded(void **state)
-{
-    (void)state;
-    static const struct {
-        const char *word;
-        enum mime_word kind;
-        const char *text;
-    } CASES[] = {
-        {"=?utf-8?q?a_=C3=a9?=", MIME_WORD, "a \xc3\xa9"},
-        {"=?UTF-8?B?YWI=?=", MIME_WORD, "ab"},
-        {"=?iso-8859-1?Q?=E9?=", MIME_WORD, "\xc3\xa9"},
-        {"=?us-ascii?q?=E9x?=", MIME_WORD, "\xef\xbf\xbdx"},
-        {"=?utf-8?q?"
-         "?=",
-         MIME_WORD, ""},
-        {"=?KOI8-R?q?x?=", MIME_UNKNOWN_CHARSET, "koi8-r"},
-        {"=?KOI8-R?q?=G?=", MIME_NO_WORD, ""},
-        {"=?utf-8?q?\t\r\n?=", MIME_WORD, "\t\r\n"},
-        {"=?utf-8?q?=GG?=", MIME_NO_WORD, ""},
-        {"x?utf-8?q?a?=", MIME_NO_WORD, ""},
-        {"=?utf-8?x?a?=", MIME_NO_WORD, ""},
-        {"=?utf-8?qq?a?=", MIME_NO_WORD, ""},
-        {"=??q?a?=", MIME_NO_WORD, ""},
-        {"=?utf-8?q?a?b?=", MIME_NO_WORD, ""},
-        {"=?utf-8?b?YWI?=", MIME_NO_WORD, ""},
-        {"=?utf-8?q?a", MIME_NO_WORD, ""},
-    };
-    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
-        struct arena mem = {0};
-        str text = {0};
-        assert_int_equal(mime_decode_word(str_c(CASES[i].word), &mem, &text), CASES[i].kind);
-        check_str(text, str_c(CASES[i].text));
-        arena_done(&mem);
-    }
 }
 
 #define X10 "xxxxxxxxxx"
@@ -179,7 +141,6 @@ int test_mime(void)
         cmocka_unit_test(headers_of_plain_ascii_stay),
         cmocka_unit_test(words_have_at_most_75_characters_and_whole_runes),
         cmocka_unit_test(long_headers_are_folded),
-        cmocka_unit_test(words_are_decoded),
         cmocka_unit_test(bodies_are_quoted),
         cmocka_unit_test(parts_stand_between_boundaries),
     };

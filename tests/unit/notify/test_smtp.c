@@ -251,9 +251,9 @@ static void each_refusal_names_its_step(void **state)
         const char *command, *reply, *why;
     } CASES[] = {
         {"GREETING", "554 no", "create SMTP client: 554 no"},
-        {"GREETING", "22", "create SMTP client: short response: \"22\""},
-        {"GREETING", "2x0 hi", "create SMTP client: invalid response code: \"2x0 hi\""},
-        {"GREETING", "099 hi", "create SMTP client: invalid response code: \"099 hi\""},
+        {"GREETING", "22", "create SMTP client: not an SMTP reply: \"22\""},
+        {"GREETING", "2x0 hi", "create SMTP client: not an SMTP reply: \"2x0 hi\""},
+        {"GREETING", "099 hi", "create SMTP client: not an SMTP reply: \"099 hi\""},
         {"MAIL", "550 5.7.1 no\t", "send MAIL command: 550 5.7.1 no\t"},
         {"MAIL", "251 nearly", "send MAIL command: 251 nearly"},
         {"RCPT", "450-one\r\n450 two", "send RCPT command: 450 one\ntwo"},
@@ -332,12 +332,12 @@ static void both_hellos_refused_end_it(void **state)
     check_failed(&d, "send EHLO command: 501 bad hello", true);
     desk_done(&d);
 
-    desk_init(&d); // a name that nobody chose is only missed where it is needed
+    desk_init(&d); // with the default name
     d.smtp.refusals[0] = (struct fake_smtp_refusal){"EHLO", "501 bad"};
     d.smtp.refusals[1] = (struct fake_smtp_refusal){"HELO", "501 bad hello"};
     d.opt.hello = S("");
     desk_run(&d);
-    check_failed(&d, "send MAIL command: 501 bad hello", true);
+    check_failed(&d, "send EHLO command: 501 bad hello", true);
     assert_true(str_starts(buf_str(&d.smtp.commands), S("EHLO localhost\nHELO localhost\n")));
     desk_done(&d);
 }
@@ -349,7 +349,7 @@ static void a_name_of_two_lines_is_never_sent(void **state)
     desk_init(&d);
     d.opt.hello = S("am\r\nMAIL FROM:<x>");
     desk_run(&d);
-    check_failed(&d, "send EHLO command: smtp: A line must not contain CR or LF", true);
+    check_failed(&d, "send EHLO command: the command contains a line break", true);
     check_str(buf_str(&d.smtp.commands), S("QUIT\n"));
     desk_done(&d);
 }
@@ -691,48 +691,43 @@ static void what_keeps_from_authenticating_is_told(void **state)
          "could not read x",
          {NULL, NULL},
          "find auth mechanism: could not read x"},
-        {"AUTH PLAIN",
-         "mail.test",
-         "pw",
-         NULL,
-         {NULL, NULL},
-         "*smtp.plainAuth auth: unencrypted connection"},
+        {"AUTH PLAIN", "mail.test", "pw", NULL, {NULL, NULL}, "PLAIN auth: unencrypted connection"},
         {"AUTH PLAIN",
          "127.0.0.1",
          "wrong",
          NULL,
          {NULL, NULL},
-         "*smtp.plainAuth auth: 535 Invalid username or password"},
+         "PLAIN auth: 535 Invalid username or password"},
         {"AUTH LOGIN",
          "mail.test",
          "wrong",
          NULL,
          {NULL, NULL},
-         "*email.loginAuth auth: 535 Invalid username or password"},
+         "LOGIN auth: 535 Invalid username or password"},
         {"AUTH PLAIN",
          "::1",
          "pw",
          NULL,
          {"AUTH", "334 eA=="},
-         "*smtp.plainAuth auth: unexpected server challenge"},
+         "PLAIN auth: unexpected server challenge"},
         {"AUTH LOGIN",
          "::1",
          "pw",
          NULL,
          {"AUTH", "334 eA=="},
-         "*email.loginAuth auth: unexpected server challenge"},
+         "LOGIN auth: unexpected server challenge"},
         {"AUTH LOGIN",
          "::1",
          "pw",
          NULL,
          {"AUTH", "334 VXNlcm5hbWU6"}, // for ever
-         "*email.loginAuth auth: more than 8 challenges"},
+         "LOGIN auth: more than 8 challenges"},
         {"AUTH LOGIN",
          "::1",
          "pw",
          NULL,
          {"AUTH", "334 !"},
-         "*email.loginAuth auth: illegal base64 data in the server's challenge"},
+         "LOGIN auth: illegal base64 data in the server's challenge"},
     };
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
         struct desk d;
@@ -836,8 +831,8 @@ static void connections_that_break_name_the_step(void **state)
     } CASES[] = {
         {"GREETING", NULL, "create SMTP client: read tcp: read: connection reset by peer"},
         {"BODY", NULL, "delivery failure: read tcp: read: connection reset by peer"},
-        {NULL, "EHLO", "send MAIL command: EOF"},
-        {NULL, "DATA", "delivery failure: EOF"},
+        {NULL, "EHLO", "send MAIL command: the server closed the connection"},
+        {NULL, "DATA", "delivery failure: the server closed the connection"},
     };
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
         struct desk d;
