@@ -229,17 +229,3 @@ void tlsconf_join_dir(struct tlsconf *t, str dir, struct arena *mem)
     t->key.file = join_dir(dir, t->key.file, mem);
     t->ca.file = join_dir(dir, t->ca.file, mem);
 }
-
-bool tlsconf_name_matches(str san, str name)
-{
-    if (name.n && name.p[name.n - 1] == '.')
-        name.n--; // an absolute name
-    if (san.n > 2 && san.p[0] == '*' && san.p[1] == '.') {
-        size_t dot = str_find(name, '.');
-        if (dot == STR_NONE || dot == 0)
-            return false;
-        name = str_skip(name, dot);
-        san = str_skip(san, 1);
-    }
-    return name.n > 0 && str_eq_nocase(san, name);
-}

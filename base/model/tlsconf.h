@@ -42,9 +42,6 @@ struct tlsconf {
     // Client settings.
     str server_name;           // expected in the server's certificate; empty: the dialled address
     bool insecure_skip_verify; // accept any certificate
-    // Also accept certificates that only OpenSSL accepts (tls_policy.accepts_legacy); no YAML key
-    // sets this.
-    bool accepts_legacy;
     str ca_ref, cert_ref, key_ref;          // secret manager references, which are always rejected
     str min_version_name, max_version_name; // as in the file: "TLS12", …, or empty
 };
@@ -65,7 +62,3 @@ bool tlsconf_check_client(const struct tlsconf *t, struct err *err);
 
 // Relative file names become relative to `dir`.
 void tlsconf_join_dir(struct tlsconf *t, str dir, struct arena *mem);
-
-// Returns true if `name` ("10.0.0.1", "a.example") matches a certificate's `san`, which is an
-// address as text or a DNS name. As in Go, case is ignored and a leading "*." matches one label.
-bool tlsconf_name_matches(str san, str name);

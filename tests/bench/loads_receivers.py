@@ -80,7 +80,7 @@ def resumed_sessions(t: Trial) -> None:
         am = start(t, receiver)
         notify(am, receiver, 1)
         cpu = us_per_notification(t, am, receiver, 1, NEW_CONNECTIONS)
-        t.add("CPU per webhook over HTTPS, new connections to a server that resumes sessions", "µs", cpu, ratio_most=0.5)
+        t.add("CPU per webhook over HTTPS, new connections to a server that resumes sessions", "µs", cpu, ratio_most=1)
         t.add_floor(receiver.url, NEW_CONNECTIONS)
 
 

@@ -193,12 +193,12 @@ class Case:
     error: str = ""  # a part of it; empty: accepted
     trusted: tuple = (ROOT,)
     host: str = HOST
-    is_legacy: bool = False  # HTTP and Kafka accept it in spite of the error
+    is_unlike_go: bool = False  # upstream has the opposite verdict
     is_for_servers: bool = False  # it says nothing about a client's certificate
 
 
-def named(sans, host, error="", issuer=ROOT, is_legacy=False, **options):
-    return Case((leaf(issuer, sans=sans, **options),), error, (issuer,), host, is_legacy, is_for_servers=True)
+def named(sans, host, error="", issuer=ROOT, **options):
+    return Case((leaf(issuer, sans=sans, **options),), error, (issuer,), host, is_for_servers=True)
 
 
 def below(issuer, error="", *extensions, **options):
@@ -214,8 +214,13 @@ def middle(*extensions, **options):
     return ca("middle", ROOT, *extensions, **options)
 
 
-UNKNOWN, OUTDATED, MISMATCH = "signed by unknown authority", "has expired or is not yet valid", "certificate is valid for"
-USAGE, NO_CA, CONSTRAINED = "incompatible key usage", "not authorized to sign other", "not authorized to sign for this name"
+def unlike_go(case):
+    return dataclasses.replace(case, is_unlike_go=True)
+
+
+UNKNOWN, EXPIRY, MISMATCH, FORGED = "unable to get local issuer", "has expired", " mismatch (host ", "signature failure"
+SELF_MADE = "signed certificate"  # "self-signed", with or without the hyphen
+USAGE, NO_CA, CONSTRAINED, WEAK = "certificate purpose", "invalid CA certificate", "subtree violation", "too weak"
 LOWER = ca("lower", MIDDLE)
 UNDER_MIDDLE, SELF_SIGNED, OLD_SELF_SIGNED = leaf(MIDDLE), leaf(None), leaf(None, days=EXPIRED)
 INSIDE = ca("root", None, name_constraints(permitted=["example.test", "NET:10.0.0.0/8"]))
@@ -239,52 +244,52 @@ CASES = {
     "wildcard-in-a-label": named(["a*.example.test"], "ab.example.test", MISMATCH),
     "wildcard-alone": named(["*"], "host", MISMATCH),
     "wrong-address": named(["IP:127.0.0.2"], "127.0.0.1", MISMATCH),
-    "address-as-dns-name": named(["127.0.0.1"], "127.0.0.1", "doesn't contain any IP SANs"),
+    "address-as-dns-name": named(["127.0.0.1"], "127.0.0.1", MISMATCH),
     "common-name-beside-san": named(["b.example.test"], HOST, MISMATCH, name=HOST),
-    "wrong-common-name": named([], HOST, "not valid for any names", name="b.example.test"),
-    "common-name-only": named([], HOST, "legacy Common Name", is_legacy=True, name=HOST),
-    "absolute-san": named([HOST + "."], HOST, MISMATCH, is_legacy=True),
+    "wrong-common-name": named([], HOST, MISMATCH, name="b.example.test"),
+    "common-name-only": named([], HOST, "without subject alternative names", name=HOST),
+    "absolute-san": named([HOST + "."], HOST, MISMATCH),
     # Time.
-    "expired": Case((leaf(days=EXPIRED),), OUTDATED),
-    "not-yet-valid": Case((leaf(days=FUTURE),), OUTDATED),
-    "expired-intermediate": below(middle(days=EXPIRED), OUTDATED),
-    "expired-root": anchored_at(ca("root", days=EXPIRED), OUTDATED),
-    "expired-pinned-leaf": Case((OLD_SELF_SIGNED,), OUTDATED, (OLD_SELF_SIGNED,)),
+    "expired": Case((leaf(days=EXPIRED),), EXPIRY),
+    "not-yet-valid": Case((leaf(days=FUTURE),), "is not yet valid"),
+    "expired-intermediate": below(middle(days=EXPIRED), EXPIRY),
+    "expired-root": anchored_at(ca("root", days=EXPIRED), EXPIRY),
+    "expired-pinned-leaf": Case((OLD_SELF_SIGNED,), EXPIRY, (OLD_SELF_SIGNED,)),
     # Anchors.
     "pinned-self-signed-leaf": Case((SELF_SIGNED,), trusted=(SELF_SIGNED,)),
     "pinned-leaf": Case((UNDER_MIDDLE, MIDDLE), trusted=(UNDER_MIDDLE,)),
     "intermediate-as-ca": anchored_at(MIDDLE),
     "version-1-root": anchored_at(Certificate("root", None, (), "root")),
     "renewed-root-behind-expired": Case((GOOD,), trusted=(ca("root", days=EXPIRED), ROOT)),
-    "root-behind-namesake": Case((GOOD,), trusted=(ca("root", key="other"), ROOT)),
-    "other-key-id": Case((leaf(ROOT, issuer_key_id("old")),), trusted=(ca("root", None, key_id("new")),)),
-    "unknown-ca": Case((leaf(OTHER), OTHER), UNKNOWN),
-    "self-signed": Case((SELF_SIGNED,), UNKNOWN),
-    "namesake-of-root": Case((leaf(ca("root", key="other")), ca("root", key="other")), UNKNOWN),
-    "namesake-of-pinned-leaf": Case((leaf(None, key="other"),), UNKNOWN, (SELF_SIGNED,)),
-    "forged-below-intermediate": Case((leaf(ca("middle", key="other")), MIDDLE), UNKNOWN),
-    "root-without-basic-constraints": anchored_at(Certificate("root", None, (key_usage(CERT_SIGN),), "root"), NO_CA,
-                                                  is_legacy=True),
+    "root-behind-namesake": unlike_go(Case((GOOD,), FORGED, (ca("root", key="other"), ROOT))),
+    "other-key-id": unlike_go(Case((leaf(ROOT, issuer_key_id("old")),), UNKNOWN, (ca("root", None, key_id("new")),))),
+    "unknown-ca": Case((leaf(OTHER), OTHER), SELF_MADE),
+    "self-signed": Case((SELF_SIGNED,), SELF_MADE),
+    "namesake-of-root": Case((leaf(ca("root", key="other")), ca("root", key="other")), FORGED),
+    "namesake-of-pinned-leaf": Case((leaf(None, key="other"),), SELF_MADE, (SELF_SIGNED,)),
+    "forged-below-intermediate": Case((leaf(ca("middle", key="other")), MIDDLE), FORGED),
+    "root-without-basic-constraints": unlike_go(anchored_at(Certificate("root", None, (key_usage(CERT_SIGN),), "root"))),
     # Chains.
     "out-of-order": Case((leaf(LOWER), ROOT, MIDDLE, LOWER)),
     "duplicates-and-strangers": Case((UNDER_MIDDLE, UNDER_MIDDLE, OTHER, MIDDLE, MIDDLE)),
     "expired-extra": Case((UNDER_MIDDLE, middle(days=EXPIRED), MIDDLE)),
-    "cross-signed-by-unknown-first": Case((UNDER_MIDDLE, ca("middle", OTHER), OTHER, MIDDLE)),
+    "cross-signed-by-unknown-first": unlike_go(Case((UNDER_MIDDLE, ca("middle", OTHER), OTHER, MIDDLE), SELF_MADE)),
     "expired-cross-signed-root": Case((GOOD, ca("root", OTHER, days=EXPIRED))),
     "missing-intermediate": Case((UNDER_MIDDLE,), UNKNOWN),
-    "maze": Case((leaf(OTHER), *(ca("other") for _ in range(12))), UNKNOWN),
+    "maze": Case((leaf(OTHER), *(ca("other") for _ in range(12))), SELF_MADE),
     "leaf-as-ca": below(leaf(name="middle", key="middle"), NO_CA),
     "pinned-leaf-as-ca": anchored_at(leaf(None, name="root", key="root"), NO_CA),
     "version-1-intermediate": below(Certificate("middle", ROOT, (), "middle"), NO_CA),
     "intermediate-without-basic-constraints": below(Certificate("middle", ROOT, (key_usage(CERT_SIGN),), "middle"), NO_CA),
     "ca-without-cert-sign": below(middle(key_usage(SIGNATURE)), NO_CA),
     "path-length-reached": Case((UNDER_MIDDLE, MIDDLE), trusted=(Certificate("root", None, (is_ca(True, 1),), "root"),)),
-    "path-length-exceeded": Case((UNDER_MIDDLE, MIDDLE), "too many intermediates",
+    "path-length-exceeded": Case((UNDER_MIDDLE, MIDDLE), "path length constraint",
                                  (Certificate("root", None, (is_ca(True, 0),), "root"),)),
     # Purposes.
     "encipherment-only": Case((leaf(ROOT, key_usage(ENCIPHERMENT), key="rsa"),), is_for_servers=True),
-    "cert-sign-only": Case((leaf(ROOT, key_usage(CERT_SIGN), key="rsa"),), is_for_servers=True),
-    "any-purpose": below(middle(purposes(ANY)), "", purposes(ANY)),
+    "cert-sign-only": unlike_go(Case((leaf(ROOT, key_usage(CERT_SIGN), key="rsa"),), USAGE)),
+    "any-purpose": unlike_go(below(middle(purposes(ANY)), USAGE, purposes(ANY))),
+    "netscape-type-for-mail": unlike_go(Case((leaf(ROOT, extension("2.16.840.1.113730.1.1", der(3, b"\x05\x20"))),), USAGE)),
     "both-purposes": Case((leaf(ROOT, purposes(SERVER, CLIENT)),)),
     "for-clients-only": Case((leaf(ROOT, purposes(CLIENT)),), USAGE, is_for_servers=True),
     "for-code-only": Case((leaf(ROOT, purposes(CODE)),), USAGE),
@@ -297,12 +302,13 @@ CASES = {
     "other-san-not-permitted": Case((leaf(INSIDE, sans=[HOST, "other.test"]),), CONSTRAINED, (INSIDE,)),
     "address-not-permitted": named(["IP:127.0.0.1"], "127.0.0.1", CONSTRAINED, INSIDE),
     "excluded-name": anchored_at(WITHOUT_A, CONSTRAINED),
-    "wildcard-over-excluded-name": named(["*.example.test"], HOST, CONSTRAINED, WITHOUT_A),
-    "excluded-absolute-name": named([HOST + "."], HOST + ".", CONSTRAINED, WITHOUT_A),
-    "common-name-not-permitted": named([], "host", "x509: ", INSIDE, name="host"),
-    "common-address-not-permitted": named([], "127.0.0.1", "x509: ", INSIDE, name="127.0.0.1"),
+    "wildcard-over-excluded-name": named(["*.example.test"], HOST, issuer=WITHOUT_A),
+    "excluded-absolute-name": named([HOST + "."], HOST + ".", MISMATCH, WITHOUT_A),
+    "common-name-not-permitted": named([], "host", MISMATCH, INSIDE, name="host"),
+    "common-address-not-permitted": named([], "127.0.0.1", MISMATCH, INSIDE, name="127.0.0.1"),
+    "common-name-outside-constraints": Case((leaf(INSIDE, sans=["IP:10.0.0.1"], name="other.test"),), "", (INSIDE,), "10.0.0.1"),
     "required-policy": below(middle(POLICY, POLICY_REQUIRED), "", POLICY),
-    "required-policy-missing": below(middle(POLICY, POLICY_REQUIRED), "invalid policies"),
+    "required-policy-missing": below(middle(POLICY, POLICY_REQUIRED), "no explicit policy"),
     "unknown-critical-extension": Case((leaf(ROOT, extension("1.3.6.1.4.1.32473.2", NULL, True)),), "unhandled critical"),
     # Algorithms.
     "rsa-1024": Case((leaf(key="rsa-1024"),)),
@@ -310,9 +316,9 @@ CASES = {
     "ed25519": Case((leaf(key="ed25519"),)),
     "p-521": Case((leaf(key="p-521"),)),
     "sha1-root": anchored_at(ca("root", digest="sha1")),
-    "sha1": Case((leaf(digest="sha1"),), "insecure algorithm"),
-    "md5": Case((leaf(ca("root", key="rsa"), digest="md5"),), "insecure algorithm", (ca("root", key="rsa"),)),
-    "rsa-512-root": anchored_at(ca("root", key="rsa-512"), "insecure key"),
+    "sha1": Case((leaf(digest="sha1"),), WEAK),
+    "md5": Case((leaf(ca("root", key="rsa"), digest="md5"),), WEAK, (ca("root", key="rsa"),)),
+    "rsa-512-root": anchored_at(ca("root", key="rsa-512"), WEAK),
 }
 
 # ---- servers ---------------------------------------------------------------------------------------------------------

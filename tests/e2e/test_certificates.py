@@ -31,11 +31,11 @@ def read_to_the_end(connection):
 
 
 def verdicts(log):
-    """By receiver or output: the outcome of its first attempt, without what varies."""
+    """By receiver or output: the outcome of its first attempt."""
     found = {}
     for entry in (json.loads(line) for line in log.split("\n")[:-1]):
         name = entry.get("receiver") or entry.get("output", "").replace("kafka:", "")
-        error = re.search(r"tls: .*", re.sub(r"current time \S+", "current time", entry.get("err", "")))
+        error = re.search(r"tls: .*", entry.get("err", ""))
         if name and (error or entry["msg"] == "Notify success"):
             found.setdefault(name, error[0] if error else ACCEPTED)
     return found
@@ -86,13 +86,7 @@ class Certificates(unittest.TestCase):
             with self.subTest(name):
                 https, smtp, kafka = (found[f"{protocol}-{name}"] for protocol in ("https", "smtp", "kafka"))
                 self.assertIn(case.error or ACCEPTED, smtp)
-                self.assertEqual(https, kafka)
-                if case.is_legacy:
-                    self.assertEqual(https, ACCEPTED)
-                elif name.startswith("common-") and name.endswith("not-permitted"):
-                    self.assertIn(certificates.CONSTRAINED, https)
-                else:
-                    self.assertEqual(https, smtp)
+                self.assertEqual([https, kafka], [smtp] * 2)
 
     def test_clients_of_the_web_server_and_of_gossip(self):
         own = {"cert_file": pem_file(GOOD), "key_file": key_file(GOOD.key)}
@@ -121,7 +115,7 @@ class Certificates(unittest.TestCase):
         cases = {name: case for name, case in CASES.items() if not case.is_for_servers} | {
             "for-servers-only": Case((leaf(ROOT, purposes(SERVER)),), certificates.USAGE),
             "for-clients-only": Case((leaf(ROOT, purposes(CLIENT), sans=()),)),
-            "encipherment-only": CASES["encipherment-only"]}
+            "encipherment-only": Case(CASES["encipherment-only"].sent, certificates.USAGE)}
         for name, case in cases.items():
             with self.subTest(name):
                 self.install("ca.pem", "".join(c.pem for c in case.trusted))
@@ -157,29 +151,6 @@ class Certificates(unittest.TestCase):
         with self.assertRaisesRegex(ssl.SSLError, "ALERT"), server.wrap_socket(listener.accept()[0], server_side=True) as peer:
             self.fail(f"the server got {peer.getpeercert()['subject']} and {peer.recv(100)}")
         am.kill()
-
-    def test_a_session_is_resumed_only_while_its_certificates_are_accepted(self):
-        resumed = []
-
-        def answer_once(connection):
-            connection.recv(1)
-            resumed.append(connection.session_reused)
-            connection.sendall(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
-            read_to_the_end(connection)
-
-        web = self.enterContext(TlsServer(certificates.context([GOOD]), answer_once))
-        right = certificates.tls_config(CASES["plain"])
-        client = {**right, "cert_file": pem_file(GOOD), "key_file": key_file(GOOD.key)}
-        settings = {"first": right, "again": right, "once-more": right, "client": client,
-                    "other-ca": {**right, "ca_file": pem_file(OTHER)}}
-        am = self.start({name: {"webhook_configs": [{"url": "https://" + web.address, "http_config": {"tls_config": tls}}]}
-                         for name, tls in settings.items()})
-        for name in settings:
-            am.post_alerts([alert(name)])
-            verdict = wait_for(name, lambda name=name: verdicts(am.log()).get(name), alive=[am])
-            self.assertIn(certificates.UNKNOWN if name == "other-ca" else ACCEPTED, verdict, name)
-        self.assertEqual(resumed, [False, True, True, False])
-        self.world.stop_all()
 
     def test_a_proxy_and_the_server_behind_it_are_each_checked_for_their_own_name(self):
         def connect(client):
@@ -245,7 +216,7 @@ class Certificates(unittest.TestCase):
         am = self.start({}, event_recorder={"kafka_outputs": [output]})
         for i in range(4):  # more than the tunnel buffers
             am.post_alerts([{**alert(f"Queued{i}"), "annotations": {"text": "x" * 300_000}}])
-        wait_for("the unknown CA", lambda: certificates.UNKNOWN in am.log(), alive=[am])
+        wait_for("the unknown CA", lambda: certificates.SELF_MADE in am.log(), alive=[am])
         self.install("ca.pem", ROOT.pem)
         install(GOOD)
         wait_for("the events", lambda: am.metric("alertmanager_event_recorder_queue_length") == 0, seconds=60, alive=[am])

@@ -152,8 +152,8 @@ class Email(unittest.TestCase):
         tls = make_certificate(self.world, "mail", "DNS:other.example")
         self.start(["tls_config: {ca_file: mail-ca.crt}"], tls=tls)
         self.send("Impostor")
-        self.failing("send STARTTLS command: tls: failed to verify certificate: x509: cannot validate certificate for "
-                     "127.0.0.1")
+        self.failing("send STARTTLS command: tls: failed to verify certificate: x509: IP address mismatch "
+                     "(host 127.0.0.1; certificate for other.example)")
         self.assertEqual(self.mail.mails, [])
         self.am.stop()
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The script's parts are certificates in DER: a trusted one, the peer's own, and its intermediates.
-// The bits of the first byte choose the policy. A chain is rejected with a reason, and is never
-// accepted without valid signatures unless the peer's own certificate is the trusted one.
+// The bits of the first byte choose the policy. A chain is rejected with a reason, and is
+// never accepted without a link to the trusted certificate.
 #include <openssl/err.h>
 #include <sanitizer/lsan_interface.h>
 
@@ -14,28 +14,29 @@
 #define SENT_MAX       6
 #define PEM_LINE_BYTES 48 // before base64
 
-enum { NAME_BITS = 3, AS_CLIENT = 4, WITH_LEGACY = 8 };
+enum { NAME_BITS = 3, AS_CLIENT = 4 };
 
-static bool are_signatures_valid;
-
-// The linker puts this in the place of X509_verify, since no changed certificate would pass that.
-int __wrap_X509_verify(UNUSED X509 *certificate, UNUSED EVP_PKEY *key)
-{
-    return are_signatures_valid;
-}
-
-int __real_X509_policy_check(X509_POLICY_TREE **tree, int *is_explicit, STACK_OF(X509) * path,
-                             STACK_OF(ASN1_OBJECT) * policies, unsigned flags);
+int __real_X509_verify_cert(X509_STORE_CTX *context);
 
 // OpenSSL 3.0 leaks 42 bytes here if a CA's policy constraints are malformed. A suppression by name
 // would need stack traces through the library, which has no frame pointers.
-int __wrap_X509_policy_check(X509_POLICY_TREE **tree, int *is_explicit, STACK_OF(X509) * path,
-                             STACK_OF(ASN1_OBJECT) * policies, unsigned flags)
+int __wrap_X509_verify_cert(X509_STORE_CTX *context)
 {
     __lsan_disable();
-    int result = __real_X509_policy_check(tree, is_explicit, path, policies, flags);
+    int result = __real_X509_verify_cert(context);
     __lsan_enable();
     return result;
+}
+
+// Returns true if the peer sent the trusted certificate, or a certificate that it has signed.
+static bool is_linked(X509 *trusted, STACK_OF(X509) * sent)
+{
+    for (int i = 0; trusted && i < sk_X509_num(sent); i++) {
+        X509 *c = sk_X509_value(sent, i);
+        if (X509_cmp(c, trusted) == 0 || X509_verify(c, X509_get0_pubkey(trusted)) == 1)
+            return true;
+    }
+    return false;
 }
 
 static X509 *parse(str der)
@@ -63,19 +64,13 @@ static void check(uint8_t flags, str trusted, STACK_OF(X509) * sent, struct aren
     struct err err = ERR_INIT;
     const struct tls_policy policy = {.trust = tls_trust_of_pem(&env, as_pem(trusted, mem)),
                                       .is_peer_client = flags & AS_CLIENT,
-                                      .name = str_c(NAMES[flags & NAME_BITS]),
-                                      .accepts_legacy = flags & WITH_LEGACY};
+                                      .name = str_c(NAMES[flags & NAME_BITS])};
     X509 *leaf = sk_X509_value(sent, 0);
-    // The check with bad signatures comes first, because the trust remembers good ones.
-    are_signatures_valid = false;
-    bool is_accepted_unsigned = tls_policy_check(&policy, sent, &err);
-    are_signatures_valid = true;
-    err_clear(&err);
     bool is_accepted = tls_policy_check(&policy, sent, &err);
     assert(is_accepted || err.code == ERR_INVALID);
-    if (is_accepted_unsigned) {
+    if (is_accepted) {
         X509 *anchor = parse(trusted);
-        assert(is_accepted && anchor && X509_cmp(anchor, leaf) == 0);
+        assert(is_linked(anchor, sent));
         X509_free(anchor);
     }
     tls_names_has_any(leaf, &policy.name, 1);

@@ -346,7 +346,6 @@ static void client_drain(struct http_client *c)
 static void client_act(struct http_client *c, int fd, int flags)
 {
     int running;
-    c->saw_plain_response = false;
     curl_multi_socket_action(c->multi, fd, flags, &running);
     client_drain(c);
 }
@@ -541,7 +540,6 @@ void http_client_free(struct http_client *c)
     while (!list_is_empty(&c->calls))
         call_free(list_item(c->calls.next, struct http_call, in_client));
     curl_multi_cleanup(c->multi);
-    http_sessions_done(&c->sessions);
     curl_global_cleanup();
     http_auth_free(c->auth);
     timer_queue_cancel(&c->env->timers, &c->curl_timer);

@@ -13,7 +13,6 @@
 #include "base/io/http_client/http_redirect.h"
 #include "base/io/http_client/http_request.h"
 #include "base/io/http_client/http_response.h"
-#include "base/io/http_client/http_sessions.h"
 #include "base/io/http_client/http_tls.h"
 #include "base/io/http_client/http_transfer.h"
 
@@ -21,7 +20,6 @@ struct http_client {
     struct env_uv *env;
     struct http_auth *auth;
     struct http_queues queues;
-    struct http_sessions sessions;
     struct unresponsive_addrs unresponsive;
     struct list calls;    // struct http_call.in_client
     struct list finished; // calls that curl has finished, whose owners have not been called yet
@@ -38,7 +36,6 @@ struct http_client {
     struct timer idle_timer;  // closes the kept connections; set only while there is no call
     mono_ns burst_kept_until; // MONO_NEVER: none of the kept connections is from a burst
     struct buf sockets;       // enum socket_state, a byte for each descriptor
-    bool saw_plain_response;  // a server has just responded to a TLS handshake in plain HTTP
 };
 
 enum call_state {

@@ -225,18 +225,12 @@ static int on_new_socket(void *owner, curl_socket_t fd, UNUSED curlsocktype purp
     return CURL_SOCKOPT_OK;
 }
 
-// Stops watching the descriptor, which curl does not always request, and closes it. It also detects
-// a plain HTTP response to a TLS handshake: OpenSSL has then consumed "HTTP/" as a record header,
-// and the version is still unread.
+// Stops watching the descriptor, which curl does not always request, and closes it.
 static int on_close_socket(void *owner, curl_socket_t fd)
 {
     struct env_uv *e = owner;
     if (!io_core_env) // the client has already forgotten the idle connections
         return close(fd);
-    char version[4];
-    if (e->http && recv(fd, version, sizeof(version), MSG_PEEK | MSG_DONTWAIT) == sizeof(version) &&
-        memcmp(version, "1.", 2) == 0 && version[3] == ' ')
-        e->http->saw_plain_response = true;
     if (e->http)
         http_client_socket_closed(e->http, fd);
     return close(fd);

@@ -1,148 +1,104 @@
 // SPDX-License-Identifier: Apache-2.0
-// The error of a failed transfer, in the words of Go's client.
+// The error of a failed transfer. It has curl's text, with the cause in front where that text does
+// not name it.
 #include <errno.h>
 
 #include "base/io/http_client/http_client_internal.h"
 
-// Writes both ends of the connection: "127.0.0.1:5->127.0.0.1:9093".
-static void put_ends(struct buf *b, const struct http_call *call)
+static bool says(const struct http_call *call, const char *words)
 {
-    char *ip = NULL;
-    long port = 0;
-    struct addr local = {0};
-    curl_easy_getinfo(call->transfer.easy, CURLINFO_LOCAL_IP, &ip);
-    curl_easy_getinfo(call->transfer.easy, CURLINFO_LOCAL_PORT, &port);
-    if (ip && addr_parse_ip(str_c(ip), &local)) {
-        local.port = (uint16_t)port;
-        buf_put_addr(b, &local);
-        buf_put(b, S("->"));
-    }
-    struct addr peer = call->dial.addrs[0];
-    curl_easy_getinfo(call->transfer.easy, CURLINFO_PRIMARY_IP, &ip);
-    if (ip && addr_parse_ip(str_c(ip), &peer))
-        peer.port = call->dial.addrs[0].port;
-    buf_put_addr(b, &peer);
-    buf_put_c(b, '\0');
+    return strstr(call->transfer.error_text, words) != NULL;
 }
 
-static void explain_as(struct http_call *call, enum err_detail detail, const char *text)
+static void explain_as(struct http_call *call, enum err_detail detail, const char *cause)
 {
-    err_set(&call->err, ERR_NETWORK, "%s", text);
+    const struct call_transfer *t = &call->transfer;
+    err_set(&call->err, ERR_NETWORK, "%s%s", cause,
+            t->error_text[0] ? t->error_text : curl_easy_strerror(t->result));
     err_refine(&call->err, detail);
 }
 
-static void explain_broken(struct http_call *call, const char *operation, int fallback)
-{
-    long errnum = 0;
-    curl_easy_getinfo(call->transfer.easy, CURLINFO_OS_ERRNO, &errnum);
-    defer(buf_done) struct buf ends = {0};
-    put_ends(&ends, call);
-    err_os(&call->err, ERR_NETWORK, errnum ? (int)errnum : fallback, "%s tcp %s: %s", operation,
-           ends.p, operation);
-}
-
-// Sets the error and returns true if the proxy rejected the tunnel. For CONNECT, Go's error is the
-// status text alone.
-static bool explain_proxy(struct http_call *call)
-{
-    long code = 0;
-    curl_easy_getinfo(call->transfer.easy, CURLINFO_HTTP_CONNECTCODE, &code);
-    if (call->transfer.result == CURLE_PROXY) {
-        err_set(&call->err, ERR_NETWORK, "socks connect tcp %.*s:%u->%.*s:%u: %s",
-                STR(call->proxy.host), call->proxy.port, STR(call->request.url.host),
-                call->request.url.port, call->transfer.error_text);
-        return true;
-    }
-    if (!call->proxy.is_used || code == 0 || code / 100 == 2)
-        return false;
-    if (call->response.reason.n)
-        err_set(&call->err, ERR_NETWORK, "%.*s", STR(call->response.reason));
-    else
-        err_set(&call->err, ERR_NETWORK, "unknown status code");
-    return true;
-}
-
-// Sets the error for a failed TLS handshake: the server closed the connection, or OpenSSL rejected
-// the server's messages.
-static void explain_handshake(struct http_call *call)
-{
-    str text = str_c(call->transfer.error_text);
-    if (str_contains(text, S("reset by peer")))
-        explain_broken(call, "read", ECONNRESET);
-    else if (str_contains(text, S("SSL_ERROR_SYSCALL")) || str_contains(text, S("unexpected eof")))
-        explain_as(call, ERR_DETAIL_CUT_OFF, "EOF");
-    else
-        explain_as(call, ERR_DETAIL_TLS, "tls: handshake failure");
-}
-
-static void explain_result(struct http_call *call)
+// curl's text lacks the system's reason, and has a duration that differs with every try.
+static void explain_dial(struct http_call *call)
 {
     char peer[ADDR_TEXT_BYTES];
     long errnum = 0;
-    // Newer versions of curl report an unusable client key as a bad argument.
-    if (call->transfer.result == CURLE_BAD_FUNCTION_ARGUMENT && call->conf &&
-        httpconf_is_given(&call->conf->tls.key))
-        call->transfer.result = CURLE_SSL_CERTPROBLEM;
-    // Switching on an int: curl has a hundred codes, and the default is right for the rest.
-    switch ((int)call->transfer.result) {
-    case CURLE_COULDNT_CONNECT:
-        curl_easy_getinfo(call->transfer.easy, CURLINFO_OS_ERRNO, &errnum);
+    curl_easy_getinfo(call->transfer.easy, CURLINFO_OS_ERRNO, &errnum);
+    addr_text(call->dial.addrs, peer);
+    if (call->transfer.result == CURLE_OPERATION_TIMEDOUT) // curl enforces only the connect timeout
+        err_set(&call->err, ERR_TIMEOUT, "dial tcp %s: i/o timeout", peer);
+    else
         err_os(&call->err, ERR_NETWORK, errnum ? (int)errnum : ECONNREFUSED, "dial tcp %s: connect",
-               addr_text(call->dial.addrs, peer));
-        return;
-    case CURLE_OPERATION_TIMEDOUT: // curl enforces only the connect timeout
-        err_set(&call->err, ERR_TIMEOUT, "dial tcp %s: i/o timeout",
-                addr_text(call->dial.addrs, peer));
-        return;
-    case CURLE_GOT_NOTHING:
-        explain_as(call, ERR_DETAIL_CUT_OFF, "EOF");
-        return;
-    case CURLE_OK: // the connection ended within the headers
-    case CURLE_PARTIAL_FILE:
-        explain_as(call, ERR_DETAIL_CUT_OFF, "unexpected EOF");
-        return;
-    case CURLE_SEND_ERROR:
-        explain_broken(call, "write", EPIPE);
-        return;
-    case CURLE_RECV_ERROR:
-        explain_broken(call, "read", ECONNRESET);
-        return;
-    case CURLE_PEER_FAILED_VERIFICATION:
-    case CURLE_SSL_CACERT_BADFILE:
-    case CURLE_SSL_CERTPROBLEM:
-        http_tls_explain(call);
-        err_refine(&call->err, ERR_DETAIL_TLS);
-        return;
-    case CURLE_SSL_CONNECT_ERROR:
-        explain_handshake(call);
-        return;
-    case CURLE_UNSUPPORTED_PROTOCOL: // HTTP/0.9
-    case CURLE_WEIRD_SERVER_REPLY:
-        err_set(&call->err, ERR_NETWORK,
-                "net/http: HTTP/1.x transport connection broken: malformed HTTP response");
-        return;
-    case CURLE_BAD_CONTENT_ENCODING:
-        err_set(&call->err, ERR_NETWORK, "gzip: invalid header");
-        return;
-    default:
-        err_set(&call->err, ERR_NETWORK, "%s", curl_easy_strerror(call->transfer.result));
-        return;
-    }
+               peer);
+    if (call->proxy.is_used)
+        err_wrap(&call->err, "proxyconnect tcp");
+}
+
+// Describes where a secret comes from: "file /etc/ca.pem" or "inline".
+static const char *source(struct http_call *call, const struct httpconf_secret *s)
+{
+    return s->file.n ? arena_printf(&call->mem, "file %.*s", STR(s->file)).p : "inline";
+}
+
+// Returns true if curl cannot use the configured CAs, certificate or key. curl got their content,
+// so it cannot name the files.
+static bool explain_files(struct http_call *call, const struct httpconf_tls *tls)
+{
+    CURLcode result = call->transfer.result;
+    if (result == CURLE_SSL_CACERT_BADFILE && httpconf_is_given(&tls->ca))
+        err_set(&call->err, ERR_INVALID, "unable to use specified CA cert %s",
+                source(call, &tls->ca));
+    else if (result == CURLE_SSL_CERTPROBLEM || // newer versions of curl report a bad argument
+             (result == CURLE_BAD_FUNCTION_ARGUMENT && httpconf_is_given(&tls->key)))
+        err_set(&call->err, ERR_INVALID,
+                "unable to use specified client cert (%s) & key (%s): tls: they are not a "
+                "certificate and its private key in PEM",
+                source(call, &tls->cert), source(call, &tls->key));
+    else
+        return false;
+    err_refine(&call->err, ERR_DETAIL_TLS);
+    return true;
+}
+
+static bool is_cut_off(const struct http_call *call)
+{
+    CURLcode result = call->transfer.result;
+    if (result == CURLE_SSL_CONNECT_ERROR)
+        return says(call, "reset by peer") || says(call, "SSL_ERROR_SYSCALL") ||
+               says(call, "unexpected eof");
+    // In TLS 1.3, the alert that rejects a client's certificate arrives after the handshake.
+    return !says(call, " alert ") && (result == CURLE_GOT_NOTHING || result == CURLE_PARTIAL_FILE ||
+                                      result == CURLE_SEND_ERROR || result == CURLE_RECV_ERROR);
 }
 
 void http_transfer_explain(struct http_call *call)
 {
-    if (call->err.code != ERR_NONE)
-        return; // a callback has set the error
-    if (explain_proxy(call))
+    if (call->err.code != ERR_NONE) // a callback has set the error
         return;
-    if (http_tls_explain_alert(call)) {
-        err_refine(&call->err, ERR_DETAIL_TLS);
+    if (call->conf && explain_files(call, &call->conf->tls))
         return;
+    CURLcode result = call->transfer.result;
+    long tunnel_status = 0;
+    curl_easy_getinfo(call->transfer.easy, CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
+    if (tunnel_status >= 300) {
+        err_set(&call->err, ERR_NETWORK, "the proxy responded with %ld %.*s", tunnel_status,
+                STR(call->response.reason));
+    } else if (result == CURLE_COULDNT_CONNECT || result == CURLE_OPERATION_TIMEDOUT) {
+        explain_dial(call);
+    } else if (result == CURLE_OK) {
+        err_set(&call->err, ERR_NETWORK, "the connection ended within the response's headers");
+        err_refine(&call->err, ERR_DETAIL_CUT_OFF);
+    } else if (says(call, "wrong version number") || says(call, "packet length too long")) {
+        explain_as(call, ERR_DETAIL_TLS,
+                   "the server does not speak TLS and may be a plain HTTP server: ");
+    } else if (is_cut_off(call)) {
+        explain_as(call, ERR_DETAIL_CUT_OFF, "the connection ended: ");
+    } else if (result == CURLE_SSL_CONNECT_ERROR || result == CURLE_PEER_FAILED_VERIFICATION ||
+               says(call, " alert ")) {
+        explain_as(call, ERR_DETAIL_TLS, "tls: ");
+    } else {
+        bool is_malformed =
+            result == CURLE_UNSUPPORTED_PROTOCOL || result == CURLE_WEIRD_SERVER_REPLY;
+        explain_as(call, ERR_DETAIL_NONE, is_malformed ? "malformed HTTP response: " : "");
     }
-    explain_result(call);
-    bool is_dial = call->transfer.result == CURLE_COULDNT_CONNECT ||
-                   call->transfer.result == CURLE_OPERATION_TIMEDOUT;
-    if (call->proxy.is_used && is_dial)
-        err_wrap(&call->err, "proxyconnect tcp");
 }

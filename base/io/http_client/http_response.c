@@ -34,7 +34,6 @@ static void on_end_of_headers(struct http_call *call)
     if (!call->transfer.is_request_started || is_interim || r->status)
         return;
     r->status = (int)status;
-    http_tls_keep_session(call);
     if (call->transfer.is_decoding &&
         str_eq_nocase(http_response_header(r, S("Content-Encoding")), S("gzip")))
         drop_encoding_headers(r);

@@ -10,17 +10,10 @@ struct call_tls {
     struct http_file *files[3]; // references: CA, certificate, key; NULL: not from a file
     struct tls_trust *trust;    // a reference; NULL: no TLS, or no verification
     str host;                   // the host in the URL given to curl: the request's, or server_name
-    // The key in http_sessions, from the start of a handshake until the response; otherwise 0.
-    uint64_t session_key;
 };
 
 bool http_tls_load(struct http_call *call);   // reads call->conf's files; may set call->err
 void http_tls_unload(struct http_call *call); // releases the files that http_tls_load read
 
-void http_tls_setup(struct http_call *call);        // sets curl's options for a transfer
-void http_tls_keep_session(struct http_call *call); // call it when the response has begun
-void http_tls_clear(struct http_call *call);        // releases what http_tls_setup took
-
-// These describe a failed transfer in call->err.
-void http_tls_explain(struct http_call *call);       // for curl's certificate errors
-bool http_tls_explain_alert(struct http_call *call); // false: the server sent no TLS alert
+void http_tls_setup(struct http_call *call); // sets curl's options for a transfer
+void http_tls_clear(struct http_call *call); // releases what http_tls_setup took

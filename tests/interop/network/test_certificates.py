@@ -14,7 +14,7 @@ V = ssl.TLSVersion
 AT_ONCE = 16  # handshakes, which one Python process serves
 EITHER = (DELIVERED, FAILED)
 RSA = leaf(key="rsa")
-LEGACY = "Earlier releases accepted it over HTTPS, and it is no vulnerability."
+OPENSSL = "OpenSSL verifies certificates, and docs/reference/compatibility.md lists the difference."
 OLDER_GO = "Older versions of Go accept it."
 BY_VERSION = dict.fromkeys(["wildcard-alone", "wildcard-over-excluded-name", "required-policy-missing", "rsa-512-root"], OLDER_GO)
 
@@ -88,11 +88,12 @@ SERVERS = [  # name, the server, what tls_config has besides the CA and the name
 def setups(is_https):
     for name, case in CASES.items():
         given = server(case.sent), certificates.tls_config(case)
-        if case.is_legacy and is_https:
-            yield Setup(name, given, DELIVERED, (FAILED,), LEGACY)
+        outcome, opposite = (FAILED, DELIVERED) if case.error else (DELIVERED, FAILED)
+        if case.is_unlike_go:
+            yield Setup(name, given, outcome, (opposite,), OPENSSL)
         else:
             reason = BY_VERSION.get(name, "")
-            yield Setup(name, given, FAILED if case.error else DELIVERED, EITHER if reason else (), reason)
+            yield Setup(name, given, outcome, EITHER if reason else (), reason)
     for name, make, more, outcome, reason in SERVERS:
         given = make, certificates.tls_config(CASES["plain"]) | more
         if name == "client-rsa-1024" and is_https:

@@ -122,29 +122,6 @@ static void servers_need_a_pair_and_a_policy_for_their_authorities(void **state)
     assert_true(tlsconf_check_server(&t, &err));
 }
 
-static void names_match_as_in_go(void **state)
-{
-    (void)state;
-    static const struct {
-        const char *san, *name;
-        bool matches;
-    } CASES[] = {
-        {"a.example", "A.Example", true},
-        {"a.example", "a.example.", true},
-        {"*.example", "a.example", true},
-        {"*.example", "a.b.example", false},
-        {"*.example", ".example", false},
-        {"*.example", "example", false},
-        {"a*.example", "ab.example", false},
-        {"a.example", "b.example", false},
-        {"*", "a", false},
-        {"", "", false},
-    };
-    for (size_t i = 0; i < ARRAY_LEN(CASES); i++)
-        assert_int_equal(tlsconf_name_matches(str_c(CASES[i].san), str_c(CASES[i].name)),
-                         CASES[i].matches);
-}
-
 static void only_required_and_verified_certificates_authenticate(UNUSED void **state)
 {
     static const struct {
@@ -180,7 +157,6 @@ int test_tls_config(void)
         cmocka_unit_test(everything_is_read),
         cmocka_unit_test(bad_files_are_refused_in_upstreams_words),
         cmocka_unit_test(servers_need_a_pair_and_a_policy_for_their_authorities),
-        cmocka_unit_test(names_match_as_in_go),
         cmocka_unit_test(only_required_and_verified_certificates_authenticate),
     };
     return run_group("tls_config", tests);

@@ -1059,7 +1059,7 @@ static void tls_goes_through_a_tunnel(void **state)
 
     p.rejection = "HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n";
     ask_with(&r, (struct http_request){.url = str_c(target), .conf = &conf});
-    check_str(err_str(&r.a.err), S("Forbidden"));
+    check_str(err_str(&r.a.err), S("the proxy responded with 403 Forbidden"));
     secure_server_stop(server);
     pem_done(&pem);
     proxy_done(&p);

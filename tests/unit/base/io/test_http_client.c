@@ -503,13 +503,14 @@ static void an_answer_in_front_of_a_reset_is_read(void **state)
         loop_wait(&l, &a.count, i + 1);
         assert_int_equal(a.status, i == 0 ? 200 : 0);
     }
-    assert_true(str_ends(err_str(&a.err), S("read: connection reset by peer")));
+    assert_true(str_ends(err_str(&a.err), S("Connection reset by peer")));
+    assert_int_equal(a.err.detail, ERR_DETAIL_CUT_OFF);
     close(listener);
     answer_done(&a);
     loop_done(&l);
 }
 
-static void failures_have_gos_words(void **state)
+static void failures_name_their_cause(void **state)
 {
     (void)state;
     struct loop l;
@@ -545,15 +546,15 @@ static void failures_have_gos_words(void **state)
     script_init(&s, &l, NULL);
     s.closes = true;
     script_call(&s, (struct http_request){.method = S("POST")}, &a);
-    check_err(&a.err, "EOF");
+    check_err(&a.err, "the connection ended: Empty reply from server");
     assert_int_equal(a.err.detail, ERR_DETAIL_CUT_OFF);
     s.answer = "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nshort";
     script_call(&s, (struct http_request){0}, &a);
-    check_err(&a.err, "unexpected EOF");
+    assert_true(str_starts(err_str(&a.err), S("the connection ended: ")));
     assert_int_equal(a.err.detail, ERR_DETAIL_CUT_OFF);
     s.answer = "this is not HTTP\r\n\r\n";
     script_call(&s, (struct http_request){0}, &a);
-    check_err(&a.err, "net/http: HTTP/1.x transport connection broken: malformed HTTP response");
+    assert_true(str_starts(err_str(&a.err), S("malformed HTTP response: ")));
     script_done(&s);
     answer_done(&a);
     web_done(&w);
@@ -982,7 +983,7 @@ int test_http_client(void)
         cmocka_unit_test(a_cancelled_call_is_never_heard_of),
         cmocka_unit_test(callbacks_may_cancel_and_ask),
         cmocka_unit_test(an_answer_in_front_of_a_reset_is_read),
-        cmocka_unit_test(failures_have_gos_words),
+        cmocka_unit_test(failures_name_their_cause),
         cmocka_unit_test(responses_have_limits),
         cmocka_unit_test(only_small_responses_pass_a_full_budget),
         cmocka_unit_test(a_full_budget_limits_connections_but_not_paced_requests),

@@ -65,11 +65,6 @@ static void call_client(const struct call *c)
         buf_put(c->out, S("valid"));
 }
 
-static void call_san(const struct call *c)
-{
-    buf_put(c->out, tlsconf_name_matches(c->args[0], c->args[1]) ? S("yes") : S("no"));
-}
-
 static void call_web(const struct call *c)
 {
     struct webconf w;
@@ -83,13 +78,8 @@ static void call_web(const struct call *c)
 }
 
 static const struct callee CALLEES[] = {
-    {"selector", call_selector},
-    {"rule", call_rule},
-    {"matches-all", call_matches_all},
-    {"client", call_client},
-    {"san", call_san},
-    {"web", call_web},
-    {0},
+    {"selector", call_selector}, {"rule", call_rule}, {"matches-all", call_matches_all},
+    {"client", call_client},     {"web", call_web},   {0},
 };
 
 static void settings_are_read_or_refused_with_a_reason(UNUSED void **state)
