@@ -222,6 +222,7 @@ UNKNOWN, EXPIRY, MISMATCH, FORGED = "unable to get local issuer", "has expired",
 SELF_MADE = "signed certificate"  # "self-signed", with or without the hyphen
 USAGE, NO_CA, CONSTRAINED, WEAK = "certificate purpose", "invalid CA certificate", "subtree violation", "too weak"
 LOWER = ca("lower", MIDDLE)
+STRANGERS = [ca(f"stranger-{i}", key="other") for i in range(10)]  # more than a trust store parses at once
 UNDER_MIDDLE, SELF_SIGNED, OLD_SELF_SIGNED = leaf(MIDDLE), leaf(None), leaf(None, days=EXPIRED)
 INSIDE = ca("root", None, name_constraints(permitted=["example.test", "NET:10.0.0.0/8"]))
 WITHOUT_A = ca("root", None, name_constraints(excluded=[HOST]))
@@ -259,6 +260,8 @@ CASES = {
     "pinned-self-signed-leaf": Case((SELF_SIGNED,), trusted=(SELF_SIGNED,)),
     "pinned-leaf": Case((UNDER_MIDDLE, MIDDLE), trusted=(UNDER_MIDDLE,)),
     "intermediate-as-ca": anchored_at(MIDDLE),
+    "last-of-many-cas": Case((UNDER_MIDDLE, MIDDLE), trusted=(*STRANGERS, ROOT)),
+    "pinned-leaf-behind-many-cas": Case((UNDER_MIDDLE,), trusted=(*STRANGERS, UNDER_MIDDLE)),
     "version-1-root": anchored_at(Certificate("root", None, (), "root")),
     "renewed-root-behind-expired": Case((GOOD,), trusted=(ca("root", days=EXPIRED), ROOT)),
     "root-behind-namesake": unlike_go(Case((GOOD,), FORGED, (ca("root", key="other"), ROOT))),

@@ -22,7 +22,8 @@ ACCEPTED = "accepted"
 # One of each kind, and all in the nightly run. The comparison with upstream always has all.
 CASES = certificates.CASES if os.environ.get("TOCSIN_NIGHTLY") == "1" else {name: certificates.CASES[name] for name in [
     "plain", "wildcard-over-one-label", "ipv6", "wrong-name", "common-name-only", "expired", "not-yet-valid", "unknown-ca",
-    "pinned-leaf", "expired-extra", "leaf-as-ca", "encipherment-only", "for-clients-only", "for-code-only", "name-not-permitted"]}
+    "pinned-leaf", "last-of-many-cas", "expired-extra", "leaf-as-ca",
+    "encipherment-only", "for-clients-only", "for-code-only", "name-not-permitted"]}
 
 
 def read_to_the_end(connection):
