@@ -23,10 +23,7 @@ static inline uint64_t fnv1a64_byte(uint64_t hash, uint8_t byte)
 
 // xxHash64 with seed 0, streamed so that pieces need not be joined first.
 struct xxh64 {
-    uint64_t lane[4];
-    uint8_t tail[32];
-    size_t tail_bytes;
-    uint64_t total_bytes;
+    _Alignas(uint64_t) unsigned char state[88]; // libxxhash's XXH64_state_t
 };
 
 void xxh64_init(struct xxh64 *x);

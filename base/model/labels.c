@@ -375,6 +375,7 @@ uint64_t labels_xxh64(const struct labels *l)
     struct xxh64 x;
     UNZEROED char joined[512]; // batches the input, because each xxh64_update is expensive
     size_t n = 0;
+    bool has_fitted = true;
     xxh64_init(&x);
     for (size_t i = 0; i < 2 * (size_t)l->count; i++) {
         str text = i % 2 ? labels_value_at(l, i / 2) : labels_name_at(l, i / 2);
@@ -384,11 +385,12 @@ uint64_t labels_xxh64(const struct labels *l)
         } else {
             xxh64_update(&x, str_from(joined, n));
             xxh64_update(&x, text);
+            has_fitted = false;
             n = 0;
         }
         joined[n++] = '\xff';
     }
-    if (x.total_bytes == 0) // as for most label sets, everything has fitted into `joined`
+    if (has_fitted) // most label sets fit into `joined`
         return xxh64(str_from(joined, n));
     xxh64_update(&x, str_from(joined, n));
     return xxh64_digest(&x);

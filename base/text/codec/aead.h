@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // aead.h: AES-GCM with keys of 16, 24 or 32 bytes (SP 800-38D; nonce 12 bytes, tag 16 bytes).
 //
-// Keys live in locked memory with guard pages, and are wiped when freed. A 32-byte key uses
-// libsodium if the CPU has AES instructions; all other cases use GnuTLS. Throughput is about 2 GB/s
-// with those instructions. Several threads may use one key at once.
+// Keys live in locked memory with guard pages, and are wiped when freed. Several threads may use
+// one key at once.
 #pragma once
 #include "base/core/buf.h"
 #include "base/core/err.h"

@@ -14,9 +14,7 @@ static const uint8_t *bytes_of(str s) // libsodium rejects NULL, even for 0 byte
 
 void sha256(str bytes, uint8_t ret[SHA256_BYTES])
 {
-    // GnuTLS uses the CPU's SHA instructions, but a system policy may make it fail.
-    if (gnutls_hash_fast(GNUTLS_DIG_SHA256, bytes_of(bytes), bytes.n, ret) != 0)
-        crypto_hash_sha256(ret, bytes_of(bytes), bytes.n);
+    crypto_hash_sha256(ret, bytes_of(bytes), bytes.n);
 }
 
 void hmac_sha256(str key, str bytes, uint8_t ret[SHA256_BYTES])
