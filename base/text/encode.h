@@ -4,7 +4,11 @@
 #include "base/core/buf.h"
 
 void buf_put_base64(struct buf *b, str bytes); // standard alphabet, padded
+void buf_put_base64url(struct buf *b, str bytes, bool is_padded);
+// Both decoders demand the padding and skip line breaks, as Go does.
 bool base64_decode(str text, struct buf *out);
+bool base64url_decode(str text, struct buf *out);
+
 bool base16_decode(str text, struct buf *out); // hexadecimal, in either case
 
 struct substitutes {

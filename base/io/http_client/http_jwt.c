@@ -9,21 +9,6 @@
 
 #define ASSERTION_LIFE_S 600
 
-// base64url without padding.
-static void put_base64url(struct buf *b, str bytes)
-{
-    size_t start = b->n;
-    buf_put_base64(b, bytes);
-    while (b->n > start && b->p[b->n - 1] == '=')
-        b->n--;
-    for (size_t i = start; i < b->n; i++) {
-        if (b->p[i] == '+')
-            b->p[i] = '-';
-        else if (b->p[i] == '/')
-            b->p[i] = '_';
-    }
-}
-
 static void put_uuid(struct buf *b, struct env *env)
 {
     uint64_t high = (env_random(env) & ~0xf000ULL) | 0x4000ULL; // version 4
@@ -98,7 +83,7 @@ static bool sign(struct buf *out, str signed_text, const struct httpconf_oauth2 
     if (rc == 0)
         rc = gnutls_privkey_sign_data2(key, algorithm, 0, &text, &signature);
     if (rc == 0)
-        put_base64url(out, str_from(signature.data, signature.size));
+        buf_put_base64url(out, str_from(signature.data, signature.size), false);
     gnutls_free(signature.data);
     gnutls_privkey_deinit(key);
     return rc == 0 || err_set(err, ERR_INVALID,
@@ -124,9 +109,9 @@ bool jwt_put(struct buf *out, struct env *env, const struct httpconf_oauth2 *o, 
     put_claims(&claims, env, o);
 
     size_t start = out->n;
-    put_base64url(out, buf_str(&head));
+    buf_put_base64url(out, buf_str(&head), false);
     buf_put_c(out, '.');
-    put_base64url(out, buf_str(&claims));
+    buf_put_base64url(out, buf_str(&claims), false);
     buf_done(&head);
     buf_done(&claims);
     struct buf signature = {0};

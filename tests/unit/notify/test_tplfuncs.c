@@ -115,8 +115,8 @@ static void functions_are_upstreams(void **state)
     check_output(false, "{{toDate \"2006-01-02\" \"2024-03-05\" | tz \"UTC\" | date \"Jan 2\"}}",
                  "Mar 5");
     check_failure("{{tz \"Nope/Zone\" now}}", "unknown time zone Nope/Zone");
-    check_failure("{{base64decode \"aGk\"}}", "illegal base64 data at input byte 0");
-    check_failure("{{base64decode \"YQ=a\"}}", "illegal base64 data at input byte 2");
+    check_failure("{{base64decode \"aGk\"}}", "illegal base64 data");
+    check_failure("{{base64decode \"YQ=a\"}}", "illegal base64 data");
     check_failure("{{dict 1}}", "dict requires an even number of arguments");
 }
 

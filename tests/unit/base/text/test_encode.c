@@ -25,8 +25,22 @@ static void base64_has_its_vectors(void **state) // RFC 4648 §10
         assert_true(base64_decode(ROWS[i].text, &plain));
         check_str(buf_str(&plain), ROWS[i].plain);
     }
-    static const str BAD[] = {S("Z"),     S("Zg"),   S("Zg="),  S("Zg==Zg=="), S("Z==="),
-                              S("Zm9v="), S("=Zm9"), S("Z-8="), S("Zg=a"),     S("Zm9v Zm9v")};
+    static const str BAD[] = {S("Z"),
+                              S("Zg"),
+                              S("Zg="),
+                              S("Zg==Zg=="),
+                              S("Z==="),
+                              S("Zm9v="),
+                              S("=Zm9"),
+                              S("Z-8="),
+                              S("Zg=a"),
+                              S("Zm9v Zm9v"),
+                              S("=="),
+                              S("===="),
+                              S("Zg===="),
+                              S("Zm9\xff"),
+                              S("Zm\0"
+                                "9v")};
     for (size_t i = 0; i < ARRAY_LEN(BAD); i++) {
         defer(buf_done) struct buf plain = {0};
         if (base64_decode(BAD[i], &plain))
@@ -35,6 +49,10 @@ static void base64_has_its_vectors(void **state) // RFC 4648 §10
     defer(buf_done) struct buf plain = {0};
     assert_true(base64_decode(S("Zm9v\r\nYg==\n"), &plain)); // line breaks as Go takes them
     check_str(buf_str(&plain), S("foob"));
+    assert_true(base64_decode(S("Zh=\n="), &plain)); // Go ignores the unused bits
+    assert_true(base64url_decode(S("YT8-_x9="), &plain));
+    check_str(buf_str(&plain), S("foobfa?>\xff\x1f"));
+    assert_false(base64url_decode(S("YT8+"), &plain));
 }
 
 static void hexadecimal_is_strict(void **state)
