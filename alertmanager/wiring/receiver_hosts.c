@@ -60,10 +60,8 @@ static void add_integration(struct receiver_hosts *h, enum receiver_kind_id kind
     struct receiver_server server = receiver_server(kind, conf);
     add_name(h, server.host);
     if (server.url_file.n &&
-        env_file_read(h->env, server.url_file, URL_FILE_BYTES_MAX, &text, NULL)) {
-        buf_make_utf8(&text);
+        env_file_read(h->env, server.url_file, URL_FILE_BYTES_MAX, &text, NULL))
         server.url = buf_str(&text);
-    }
     if (!conf->http || server.url.n == 0)
         return;
     add_request(h, &conf->http->proxy, server.url);

@@ -4,6 +4,8 @@
 #pragma once
 #include "base/core/buf.h"
 
+struct err;
+
 #define RUNE_ERROR 0xFFFDu
 
 // The first code point of s and its width in bytes. Empty: 0 and width 0. Invalid: RUNE_ERROR, 1.
@@ -16,7 +18,6 @@ size_t utf8_count(str s);                        // code points, invalid bytes c
 void buf_put_rune(struct buf *b, uint32_t rune); // an invalid rune becomes U+FFFD
 void buf_put_repaired(struct buf *b, str s);     // invalid bytes become U+FFFD
 
-// Converts the content of a text file to plain UTF-8. It removes a byte-order mark and converts
-// UTF-16, which it detects by the mark or by a NUL in the first two bytes. Other content is
-// unchanged.
-void buf_make_utf8(struct buf *b);
+// Removes UTF-8's byte-order mark from the content of a text file. If the content has a NUL byte,
+// it empties the buffer and fails with ERR_INVALID and a message that begins with `name`.
+bool buf_accept_text(struct buf *b, str name, struct err *err);

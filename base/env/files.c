@@ -47,11 +47,27 @@ void env_dir_make_later(struct env *e, str path)
     env_work(e, WORK_DISK, make_dir, mem_free, d);
 }
 
+size_t glob_piece_bytes(str s)
+{
+    if (s.p[0] == '\\')
+        return s.n > 1 ? 2 : 0;
+    if (s.p[0] != '[')
+        return 1;
+    size_t begin = s.n > 1 && (s.p[1] == '^' || s.p[1] == '!') ? 2 : 1, i = begin;
+    while (i < s.n && s.p[i] != ']')
+        i += s.p[i] == '\\' ? 2 : 1;
+    return i < s.n && i > begin ? i + 1 : 0;
+}
+
 bool env_glob_all(struct env *e, str pattern, struct arena *mem, struct glob_result *ret,
                   struct err *err)
 {
     size_t count;
     *ret = (struct glob_result){0};
+    for (str s = pattern; s.n; s = str_skip(s, glob_piece_bytes(s))) {
+        if (glob_piece_bytes(s) == 0) // fnmatch would silently match nothing
+            return err_set(err, ERR_SYNTAX, "syntax error in pattern");
+    }
     if (!e->ops->glob(e, pattern, mem, &ret->paths, &count, err))
         return false;
     ret->unlisted = arena_array(mem, str, count + 1);

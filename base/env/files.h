@@ -48,14 +48,11 @@ static inline bool env_file_read_bytes(struct env *e, str path, size_t bytes_max
     return e->ops->file_read(e, path, bytes_max, out, err);
 }
 
-// Reads a whole text file and converts it to plain UTF-8 (see buf_make_utf8). `out` must be empty.
+// Reads a whole text file into the empty `out`. It also has the errors of buf_accept_text.
 static inline bool env_file_read(struct env *e, str path, size_t bytes_max, struct buf *out,
                                  struct err *err)
 {
-    if (!env_file_read_bytes(e, path, bytes_max, out, err))
-        return false;
-    buf_make_utf8(out);
-    return true;
+    return env_file_read_bytes(e, path, bytes_max, out, err) && buf_accept_text(out, path, err);
 }
 
 // Reads a file as it is now, at start-up or in a file task. Errors: those of env_file_read_bytes;
@@ -160,7 +157,12 @@ struct glob_result {
     size_t count, unlisted_count;
 };
 
-// Go's filepath.Glob; sorted. No match is not an error.
+// Returns the length of the first element of a pattern, which is a byte, an escape or a class such
+// as "[a-z]". Returns 0 if that element is malformed. The pattern must not be empty.
+size_t glob_piece_bytes(str s);
+
+// Lists the paths that match a pattern of fnmatch(3), sorted per directory. '*' also matches a
+// leading dot. A malformed pattern is an error (ERR_SYNTAX), but a pattern without a match is not.
 bool env_glob_all(struct env *e, str pattern, struct arena *mem, struct glob_result *ret,
                   struct err *err);
 // The same, for callers that skip a directory that cannot be listed.

@@ -28,7 +28,7 @@ const struct tzone *zoneinfo_load_file(struct env *env, str path, str name, stru
                                        struct err *err)
 {
     defer(buf_done) struct buf file = {0};
-    if (!env_file_read(env, path, TZONE_FILE_BYTES_MAX, &file, NULL))
+    if (!env_file_read_bytes(env, path, TZONE_FILE_BYTES_MAX, &file, NULL))
         return unknown(name, err);
     return tzone_parse(name, buf_str(&file), mem, err);
 }
@@ -40,7 +40,7 @@ const struct tzone *zoneinfo_load(struct env *env, str name, struct arena *mem, 
     defer(buf_done) struct buf path = {0}, file = {0};
     buf_printf(&path, ZONEINFO_DIR "/%.*s", STR(name));
     struct err why = ERR_INIT;
-    if (env_file_read(env, buf_str(&path), TZONE_FILE_BYTES_MAX, &file, &why))
+    if (env_file_read_bytes(env, buf_str(&path), TZONE_FILE_BYTES_MAX, &file, &why))
         return tzone_parse(name, buf_str(&file), mem, err);
     const struct tzone *zone = load_built_in(name, mem, err);
     if (!zone && why.code == ERR_TIMEOUT)

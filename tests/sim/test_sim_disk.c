@@ -334,7 +334,7 @@ static void files_can_be_damaged(void **state)
     sim_world_free(b.w);
 }
 
-static void glob_is_go_s(void **state)
+static void patterns_are_matched(void **state)
 {
     (void)state;
     static const struct {
@@ -351,7 +351,7 @@ static void glob_is_go_s(void **state)
         {"/d/none", ""},
         {"/d/[", NULL},
         {"/d/[]", NULL},
-        {"/d/[a-]", NULL},
+        {"/d/[!a].yml", "/d/b.yml"},
         {"/d/\\", NULL},
     };
     struct box b = box_new(1);
@@ -388,7 +388,7 @@ int test_sim_disk(void)
         cmocka_unit_test(a_disk_that_hangs_goes_on_later),
         cmocka_unit_test(a_bad_disk_fails_now_and_then),
         cmocka_unit_test(files_can_be_damaged),
-        cmocka_unit_test(glob_is_go_s),
+        cmocka_unit_test(patterns_are_matched),
     };
     return run_group("sim_disk", tests);
 }

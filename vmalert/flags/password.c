@@ -63,8 +63,7 @@ static void read_file_at_start(struct password *p)
     bool is_read = p->env->ops->file_try // an environment without it has no files that hang
                        ? env_file_try(p->env, path_of(p), PASSWORD_START_WAIT, &text, &err)
                        : env_file_read_bytes(p->env, path_of(p), PASSWORD_BYTES_MAX, &text, &err);
-    buf_make_utf8(&text);
-    if (is_read && text.n <= PASSWORD_BYTES_MAX)
+    if (is_read && text.n <= PASSWORD_BYTES_MAX && buf_accept_text(&text, path_of(p), &err))
         take_value(p, buf_str(&text));
 }
 

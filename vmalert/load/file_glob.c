@@ -20,36 +20,13 @@ struct search {
 
 // ---- the grammar -------------------------------------------------------------------------------
 
-// Returns the length of the class "[…]" at the start of s, or 0 if it is unterminated or empty.
-static size_t class_bytes(str s)
-{
-    size_t i = 1;
-    if (i < s.n && (s.p[i] == '^' || s.p[i] == '!'))
-        i++;
-    size_t begin = i;
-    while (i < s.n && s.p[i] != ']')
-        i += s.p[i] == '\\' ? 2 : 1;
-    return i < s.n && i > begin ? i + 1 : 0;
-}
-
-// Returns the length of the first element of s (a character, an escape or a class), or 0 if it is
-// malformed.
-static size_t piece_bytes(str s)
-{
-    if (s.p[0] == '[')
-        return class_bytes(s);
-    if (s.p[0] == '\\')
-        return s.n > 1 ? 2 : 0;
-    return 1;
-}
-
 static bool is_valid(str s)
 {
     size_t depth = 0;
     if (str_find(s, '\0') != STR_NONE)
         return false; // no path contains a NUL
     while (s.n > 0) {
-        size_t bytes = piece_bytes(s);
+        size_t bytes = glob_piece_bytes(s);
         if (bytes == 0 || (s.p[0] == '}' && depth == 0))
             return false;
         depth = depth + (s.p[0] == '{') - (s.p[0] == '}');
@@ -62,7 +39,7 @@ bool file_glob_is_literal(str pattern)
 {
     if (!is_valid(pattern))
         return false;
-    for (str s = pattern; s.n > 0; s = str_skip(s, piece_bytes(s))) {
+    for (str s = pattern; s.n > 0; s = str_skip(s, glob_piece_bytes(s))) {
         if (str_find(S("*?[{"), s.p[0]) != STR_NONE)
             return false;
     }
@@ -74,7 +51,7 @@ bool file_glob_is_literal(str pattern)
 // Returns the index of the first "{" outside of escapes and classes, or STR_NONE.
 static size_t find_brace(str s)
 {
-    for (size_t i = 0; i < s.n; i += piece_bytes(str_skip(s, i))) {
+    for (size_t i = 0; i < s.n; i += glob_piece_bytes(str_skip(s, i))) {
         if (s.p[i] == '{')
             return i;
     }
@@ -85,7 +62,7 @@ static size_t find_brace(str s)
 static size_t alternative_end(str s, size_t at)
 {
     size_t depth = 0;
-    for (;; at += piece_bytes(str_skip(s, at))) {
+    for (;; at += glob_piece_bytes(str_skip(s, at))) {
         char c = s.p[at];
         if (depth == 0 && (c == ',' || c == '}'))
             return at;
@@ -119,17 +96,6 @@ static bool expand_braces(struct search *q, str s, struct err *err)
 }
 
 // ---- one pattern without braces ----------------------------------------------------------------
-
-// Rewrites [!x] as [^x], which env_glob expects.
-static str respell(struct arena *mem, str s)
-{
-    char *text = arena_c(mem, s);
-    for (size_t i = 0; i < s.n; i += piece_bytes(str_skip(s, i))) {
-        if (text[i] == '[' && text[i + 1] == '!')
-            text[i + 1] = '^';
-    }
-    return str_from(text, s.n);
-}
 
 static str join(struct arena *mem, str a, str b)
 {
@@ -268,7 +234,7 @@ bool file_glob_all(struct env *env, str pattern, struct arena *mem, struct glob_
         return err_set(err, ERR_SYNTAX, "syntax error in pattern");
     bool ok = expand_braces(&q, pattern, err);
     for (size_t i = 0; i < q.patterns.count && ok; i++)
-        ok = find_files(&q, path_clean(respell(mem, q.patterns.items[i]), mem), err);
+        ok = find_files(&q, path_clean(q.patterns.items[i], mem), err);
     if (ok) {
         q.found.count = q.found.items ? sort_unique(q.found.items, q.found.count) : 0;
         *ret =

@@ -142,8 +142,10 @@ static void on_secret(void *owner, const struct http_response *response, const s
     }
     buf_clear(&f->value);
     buf_put(&f->value, response->body);
-    buf_make_utf8(&f->value); // as if it came from a file
-    auth_fetch_succeed(f, HTTP_SECRET_AGE_MAX);
+    if (buf_accept_text(&f->value, S("the fetched secret"), &f->err))
+        auth_fetch_succeed(f, HTTP_SECRET_AGE_MAX);
+    else
+        auth_fetch_fail(f, HTTP_SECRET_AGE_MAX);
 }
 
 static enum auth_status fetch_secret(struct http_call *call, str url, const char *what, str *ret)

@@ -82,7 +82,6 @@ static bool read_file(struct reader *r, str path)
     watch(r, path);
     if (!files_read(NULL, path, FILE_BYTES_MAX, &text, &err))
         return false;
-    buf_make_utf8(&text);
     for (str rest = buf_str(&text), block; tls_trust_next_certificate(&rest, &block);) {
         uint64_t hash = xxh64(block);
         if (map_find(&r->seen, hash, map_eq_any, NULL))

@@ -28,16 +28,20 @@ static bool is_on(const struct aws_environment *vars, enum aws_variable v)
 
 // ---- the shared files --------------------------------------------------------------------------
 
-// As in the SDKs, a file that cannot be read counts as empty.
-static str read_shared(struct planning *p, enum aws_variable where, const char *name)
+// As in the SDKs, a file that cannot be read counts as empty. One with a NUL byte is an error.
+static bool read_shared(struct planning *p, enum aws_variable where, const char *name, str *ret)
 {
     struct buf text = {.mem = p->mem};
     str path = aws_variable(p->vars, where), home = aws_variable(p->vars, AWS_VAR_HOME);
     if (path.n == 0 && home.n == 0)
-        return S("");
+        return true;
     if (path.n == 0)
         path = arena_printf(p->mem, "%.*s/.aws/%s", STR(home), name);
-    return env_file_read(p->env, path, AWS_FILE_BYTES_MAX, &text, NULL) ? buf_str(&text) : S("");
+    if (!env_file_read_bytes(p->env, path, AWS_FILE_BYTES_MAX, &text, NULL))
+        return true;
+    bool is_text = buf_accept_text(&text, path, p->err);
+    *ret = buf_str(&text);
+    return is_text;
 }
 
 static struct aws_profile profile_of(const struct planning *p, str name)
@@ -301,8 +305,9 @@ bool aws_plan_make(struct env *env, const struct aws_environment *vars,
     *ret = (struct aws_plan){0};
     if (vars)
         ret->vars = *vars;
-    p.config = read_shared(&p, AWS_VAR_CONFIG_FILE, "config");
-    p.credentials = read_shared(&p, AWS_VAR_CREDENTIALS_FILE, "credentials");
+    if (!read_shared(&p, AWS_VAR_CONFIG_FILE, "config", &p.config) ||
+        !read_shared(&p, AWS_VAR_CREDENTIALS_FILE, "credentials", &p.credentials))
+        return false;
     str asked_for = wish->profile.n
                         ? wish->profile
                         : aws_variable_either(vars, AWS_VAR_PROFILE, AWS_VAR_DEFAULT_PROFILE);

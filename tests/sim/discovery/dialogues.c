@@ -137,12 +137,12 @@ static void resolve_cancel(struct dns_query *query)
 }
 
 static bool glob(UNUSED struct env *env, str pattern, struct arena *mem, str **ret,
-                 size_t *ret_count, struct err *err)
+                 size_t *ret_count, UNUSED struct err *err)
 {
     *ret = arena_new(mem, str);
     **ret = pattern;
     *ret_count = 1;
-    return !str_ends(pattern, S("[")) || err_set(err, ERR_SYNTAX, "bad pattern");
+    return true;
 }
 
 static bool file_try(struct env *env, str path, UNUSED dur_ns wait, struct buf *out,

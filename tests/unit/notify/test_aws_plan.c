@@ -75,6 +75,9 @@ static void sources_in_their_order(void **state)
     check_str(w.plan.url, S("http://169.254.170.2/v2/credentials/1"));
     check_str(w.plan.authorization, S("tok"));
 
+    fake_file_set(&w.fake, "/home/a/.aws/credentials", S("\xff\xfe[\0"));
+    check_refused(
+        &w, "/home/a/.aws/credentials has a NUL byte, as text in UTF-16 has; save it as UTF-8");
     fake_file_set(&w.fake, "/home/a/.aws/credentials",
                   S("[default]\n" KEYS("F") "[p]\n" KEYS("P")));
     fake_file_set(&w.fake, "/home/a/.aws/config", S("[default]\nregion=eu-file\n"));

@@ -42,13 +42,9 @@ static void files_load_as_editors_save_them(UNUSED void **state)
 {
     defer(arena_done) struct arena mem = {0};
     str text = S("datasources:\r\n- {name: a, url: 'http://a'}\r\n");
-    struct buf utf8 = {.mem = &mem}, utf16 = {.mem = &mem};
+    struct buf utf8 = {.mem = &mem};
     buf_printf(&utf8, "\xef\xbb\xbf%.*s", STR(text));
-    buf_put(&utf16, S("\xff\xfe"));
-    for (size_t i = 0; i < text.n; i++)
-        buf_put(&utf16, str_from((char[]){text.p[i], 0}, 2));
     check_str(parse(buf_str(&utf8), "", &mem)->choices->name, S("a"));
-    check_str(parse(buf_str(&utf16), "", &mem)->choices->name, S("a"));
     assert_int_equal(parse(S("# none yet\n"), "", &mem)->datasources.count, 0);
 }
 

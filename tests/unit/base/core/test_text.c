@@ -138,29 +138,23 @@ static void files_come_as_editors_save_them(void **state)
         {S("\xef\xbb\xbf"
            "é"),
          S("é")},
-        {S("\xff\xfe"
-           "h\0\xe9\0\r\0\n\0"),
-         S("hé\r\n")},
-        {S("\xfe\xff\0h\xd8\x3d\xde\0"), S("h😀")},
-        {S("h\0i\0"), S("hi")}, // no mark
-        {S("\0h\0i"), S("hi")},
-        {S("\xff\xfe"), S("")},
-        {S("\xff\xfe"
-           "x"),
-         S("\xff\xfe"
-           "x")}, // no text at all
-        {S("\xff\xfe\0\xdc"), S("\xff\xfe\0\xdc")},
-        {S("\xff\xfe\0\xd8h\0"), S("\xff\xfe\0\xd8h\0")},
-        {S("hi\0"), S("hi\0")},
-        {S("\0\0"), S("\0\0")},
         {S("h"), S("h")},
         {S(""), S("")},
     };
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
         defer(buf_done) struct buf b = {0};
         buf_put(&b, CASES[i].saved);
-        buf_make_utf8(&b);
+        assert_true(buf_accept_text(&b, S("f"), NULL));
         check_str(buf_str(&b), CASES[i].text);
+    }
+    static const str REFUSED[] = {S("\xff\xfeh\0"), S("\xfe\xff\0h"), S("h\0i\0"), S("hi\0")};
+    for (size_t i = 0; i < ARRAY_LEN(REFUSED); i++) {
+        defer(buf_done) struct buf b = {0};
+        struct err err = ERR_INIT;
+        buf_put(&b, REFUSED[i]);
+        assert_false(buf_accept_text(&b, S("f"), &err));
+        check_err(&err, "f has a NUL byte, as text in UTF-16 has; save it as UTF-8");
+        assert_int_equal(b.n, 0);
     }
 }
 

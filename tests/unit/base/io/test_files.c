@@ -247,6 +247,8 @@ static void globbing_is_gos(void **state)
     check_glob(&l, &f, "*.yml", ".hidden.yml a.yml a[1].yml b.yml");
     check_glob(&l, &f, "?.yml", "a.yml b.yml");
     check_glob(&l, &f, "[^a].yml", "b.yml");
+    check_glob(&l, &f, "[!a].yml", "b.yml");
+    check_glob(&l, &f, "d/\303\244*", "d/\303\244.yml");
     check_glob(&l, &f, "[a-b].y*l", "a.yml b.yml");
     check_glob(&l, &f, "a\\[1\\].yml", "a[1].yml");
     check_glob(&l, &f, "a.yml", "a.yml");
@@ -258,7 +260,7 @@ static void globbing_is_gos(void **state)
     check_glob(&l, &f, "*", ".hidden.yml a.yml a[1].yml b.yml c.yaml d d-2");
     check_glob(&l, &f, "*a*y*m*l*", "a.yml a[1].yml");
     check_glob(&l, &f, "none/*", "");
-    static const char *const BAD[] = {"[", "[a", "[]a]", "[-]", "a\\", "[a-]", "*[", "x/[/y*"};
+    static const char *const BAD[] = {"[", "[a", "[]a]", "a\\", "*[", "x/[/y*"};
     for (size_t i = 0; i < ARRAY_LEN(BAD); i++) {
         struct arena mem = {0};
         str *found;

@@ -289,8 +289,6 @@ static void secrets_come_as_editors_save_them(void **state)
         S("geheim"),
         S("\xef\xbb\xbfgeheim\r\n"),
         S("geheim\u00a0\n"),
-        S("\xff\xfeg\0e\0h\0e\0i\0m\0\r\0\n\0"),
-        S("\xfe\xff\0g\0e\0h\0e\0i\0m\0\n"),
     };
     struct auth_rig r;
     auth_rig_init(&r);
@@ -303,13 +301,10 @@ static void secrets_come_as_editors_save_them(void **state)
         check_saw(&r, "Authorization: Basic dTpnZWhlaW0=\n"); // "u:geheim"
         pass_a_second(&r);
     }
-    write_bytes(r.path, S("ge\0heim"));
+    write_bytes(r.path, S("\xff\xfeg\0e\0"));
     ask(&r, &conf);
-    check_saw(&r, "Authorization: Basic dTpnZQBoZWlt\n"); // whole
-    conf = (struct httpconf){
-        .auth = HTTPCONF_AUTHORIZATION, .type = S("Bearer"), .credentials.file = str_c(r.path)};
-    ask(&r, &conf); // not "Bearer ge"
-    check_str(err_str(&r.a.err), S("net/http: invalid header field value for \"Authorization\""));
+    assert_true(str_contains(err_str(&r.a.err), str_c(r.path)));
+    assert_true(str_contains(err_str(&r.a.err), S("has a NUL byte")));
     auth_rig_done(&r);
 }
 
