@@ -156,7 +156,7 @@ void json_list_sort_by_time(struct json_list *list, const char *name)
 
 // ---- JSON --------------------------------------------------------------------------------------
 
-// JSON_DEPTH_MAX bounds the recursion.
+// cJSON's nesting limit bounds the recursion.
 static void put_value(struct json_writer *w, const json *v)
 {
     if (json_is_string(v)) {

@@ -75,8 +75,6 @@ static bool read_json(struct client_call *call, str body, const json **ret)
     if (str_trim(body).n == 0)
         return true;
     *ret = json_parse(body, true, call->mem, &call->err);
-    if (!*ret)
-        model_word_error(&call->err);
     return *ret != NULL;
 }
 

@@ -8,14 +8,6 @@
 #define EVENTS_PIECE_BYTES      ((size_t)1 << 20)
 #define SHADOW_EVENTS_BYTES_MAX ((size_t)63 << 20) // below the server's limit for a request
 
-static bool is_json(str line)
-{
-    defer(arena_done) struct arena mem = {0};
-    struct json_reader r = json_reader_of(line, &mem);
-    json_read_raw(&r);
-    return json_read_end(&r);
-}
-
 // Appends the file's notifications, and its first and last event, which show the period that it
 // covers. A last line without a newline is still being written.
 static bool put_events(struct env *env, str path, struct json_writer *w, struct err *err)
@@ -34,7 +26,7 @@ static bool put_events(struct env *env, str path, struct json_writer *w, struct 
             line_number++;
             if (str_trim(line).n == 0)
                 continue;
-            if (!is_json(line))
+            if (!json_check(line, NULL))
                 return err_set(err, ERR_SYNTAX, "%.*s:%zu: this line is not a whole JSON event",
                                STR(path), line_number);
             buf_clear(&skipped);

@@ -6,6 +6,7 @@
 #include "alertmanager/amtool/client.h"
 #include "base/core/alloc.h"
 #include "base/env/files.h"
+#include "base/text/json/json_reader.h"
 
 #define IMPORT_BYTES_MAX   ((size_t)1 << 30)
 #define IMPORT_WORKERS_MAX 256
@@ -13,7 +14,7 @@
 struct import {
     struct amtool *t;
     struct client client;
-    str rest; // the unparsed part of the file
+    str text, rest; // the file, and its unparsed part
     bool is_object, is_first, is_at_end;
     size_t count, failed, open;
     struct err err; // the error in the input, if any
@@ -36,8 +37,18 @@ static void start_more(struct import *im);
 static bool input_fail(struct import *im)
 {
     im->is_at_end = true;
-    model_word_error(&im->err);
     return err_wrap(&im->err, "couldn't unmarshal input data, is it JSON?");
+}
+
+// Consumes one value. Returns an empty text if the value is malformed.
+static str next_value(struct import *im)
+{
+    struct json_reader r = json_reader_of(im->rest, NULL);
+    str value = json_read_raw(&r);
+    if (r.has_failed)
+        json_reader_explain(&r, im->text, &im->err);
+    im->rest = str_from(r.p, (size_t)(r.end - r.p));
+    return value;
 }
 
 // Consumes the opening bracket. Another value in its place is skipped, as upstream does.
@@ -53,10 +64,7 @@ static bool begin_input(struct import *im)
         im->rest = str_skip(im->rest, 1);
         return true;
     }
-    struct arena mem = {0};
-    const json *v = json_parse_next(&im->rest, &mem, &im->err);
-    arena_done(&mem);
-    return v || input_fail(im);
+    return next_value(im).n || input_fail(im);
 }
 
 static bool read_next(struct import *im, struct arena *mem, const json **ret)
@@ -78,9 +86,10 @@ static bool read_next(struct import *im, struct arena *mem, const json **ret)
         im->rest = str_skip(im->rest, 1);
     }
     im->is_first = false;
-    *ret = json_parse_next(&im->rest, mem, &im->err);
-    if (*ret && json_is_null(*ret)) // null counts as an empty object
-        *ret = json_parse(S("{}"), false, mem, &im->err);
+    str value = next_value(im);
+    if (value.n == 0)
+        return input_fail(im);
+    *ret = json_parse(str_eq(value, S("null")) ? S("{}") : value, false, mem, &im->err);
     return (*ret && model_check(&MODEL_NEW_SILENCE, *ret, &im->err)) || input_fail(im);
 }
 
@@ -165,7 +174,7 @@ bool cmd_silence_import(struct amtool *t, struct err *err)
     str path = t->args.count ? t->args.items[0] : S("/dev/stdin");
     if (!env_file_read(t->env, path, IMPORT_BYTES_MAX, &text, err))
         return false;
-    struct import im = {.t = t, .rest = buf_str(&text), .is_first = true};
+    struct import im = {.t = t, .text = buf_str(&text), .rest = buf_str(&text), .is_first = true};
     if (begin_input(&im)) {
         if (!client_open(&im.client, t, err))
             return false;

@@ -292,16 +292,6 @@ bool model_check_list(const struct model *m, const json *v, struct err *err)
     return true;
 }
 
-void model_word_error(struct err *err)
-{
-    struct err why = *err;
-    size_t offset = str_find_str(err_str(&why), S(" at byte "));
-    if (why.detail == ERR_DETAIL_TRUNCATED)
-        err_set(err, ERR_SYNTAX, "unexpected EOF");
-    else if (offset != STR_NONE)
-        err_set(err, ERR_SYNTAX, "%.*s", STR(str_slice(err_str(&why), 0, offset)));
-}
-
 // ---- writing -----------------------------------------------------------------------------------
 
 static void put_strs(struct json_writer *w, const json *v)

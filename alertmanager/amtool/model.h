@@ -58,9 +58,6 @@ static inline str member_text(const json *v, const char *name)
 bool model_check(const struct model *m, const json *v, struct err *err);
 bool model_check_list(const struct model *m, const json *v, struct err *err);
 
-// Rewords a JSON parse error like Go's streaming decoder, which reports no byte offsets.
-void model_word_error(struct err *err);
-
 // A replacement value for one member, for model_put.
 struct model_change {
     str name;

@@ -67,15 +67,10 @@ static const json *parse_body(str body, const struct decoder *d)
         return NULL;
     }
     const json *v = json_parse(body, true, d->mem, &err);
-    if (v)
-        return v;
-    str why = err_str(&err), before, after;
-    if (err.detail == ERR_DETAIL_TRUNCATED)
-        why = S("unexpected EOF");
-    if (str_cut_last(why, ' ', &before, &after) && str_ends(before, S(" at byte")))
-        why = str_slice(before, 0, before.n - S(" at byte").n);
-    fail_decoding(d, why);
-    return NULL;
+    const str cut_off = S("unexpected EOF"); // upstream's API says no more than this
+    if (!v)
+        fail_decoding(d, str_starts(err_str(&err), cut_off) ? cut_off : err_str(&err));
+    return v;
 }
 
 // ---- values ------------------------------------------------------------------------------------

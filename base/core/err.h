@@ -35,7 +35,6 @@ enum err_detail {
     ERR_DETAIL_PORT,      // an address is well-formed, but its port is invalid
     ERR_DETAIL_QUERY,     // the datasource rejected the expression, so a retry is useless
     ERR_DETAIL_FUNCTION,  // a function that a template called returned an error
-    ERR_DETAIL_TRUNCATED, // JSON ended too early
     ERR_DETAIL_UNIT,      // a Prometheus duration has an unknown unit
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/jira_issue.h"
 
+#include "base/text/json/json_reader.h"
 #include "base/text/unicode.h"
 #include "notify/integrations/common/endpoint.h"
 #include "notify/integrations/common/payload.h"
@@ -243,7 +244,7 @@ static str render_document(struct notify_attempt *a)
 
     struct err err = ERR_INIT;
     str document = str_trim_unicode(attempt_truncate(a, text, fit.max, "description"));
-    if (json_parse(document, false, a->mem, &err))
+    if (json_check(document, &err))
         return document;
     text_failed(&a->texts, "description", written, &err);
     fit.may_be_empty = false; // so that the empty template below yields the fallback text

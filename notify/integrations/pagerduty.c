@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/pagerduty.h"
 
+#include "base/text/json/json_reader.h"
 #include "base/text/unicode.h"
 #include "notify/integrations/common/attempt.h"
 #include "notify/integrations/common/payload.h"
@@ -202,7 +203,7 @@ static str render_short_details(struct notify_attempt *a)
     const struct yaml_node *alerts =
         conf->details && !conf->has_own_details ? yaml_get(conf->details, S("alerts")) : NULL;
     str text = alerts ? text_detail(&a->texts, "details", alerts->text) : S("");
-    if (text.n > 0 && text.n < EVENT_BYTES_MAX / 2 && json_parse(text, false, a->mem, NULL))
+    if (text.n < EVENT_BYTES_MAX / 2 && json_check(text, NULL))
         return arena_printf(a->mem, "{\"alerts\":%.*s}", STR(text));
     return S("{\"error\":\"Custom details have been removed because the original event "
              "exceeds the maximum size of 512KB\"}");

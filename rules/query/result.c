@@ -100,7 +100,7 @@ static bool response_end(struct response *a, str body, struct err *err)
         return explain_quota(a, err);
     if (!a->json.has_failed) // like Go's decoder, it ignores what follows the value
         return true;
-    if (json_parse(body, false, a->mem, err)) // parse again, for a precise error text
+    if (json_check(body, err)) // valid JSON, but a value has the wrong type
         err_set(err, ERR_SYNTAX, "unexpected JSON value");
     return err_wrap(err, "failed to decode response");
 }

@@ -4,7 +4,7 @@
 // as the configuration that a server prints.
 #include "alertmanager/amtool/routing/test_run.h"
 #include "alertmanager/config/diff/skeleton.h"
-#include "base/text/json/json.h"
+#include "base/text/json/json_reader.h"
 #include "base/text/json/json_writer.h"
 #include "tests/support/fake_env.h"
 
@@ -45,7 +45,7 @@ static void run(const struct test_file *file, struct test_report *report)
 
     struct buf out = {.mem = &report->mem};
     test_report_put_json(report, &(struct json_writer){.out = &out});
-    assert(json_parse(buf_str(&out), false, &report->mem, NULL));
+    assert(json_check(buf_str(&out), NULL));
     test_report_put(report, &out);
     assert(str_find_str(buf_str(&out), S(SECRET)) == STR_NONE);
     config_unref(config);

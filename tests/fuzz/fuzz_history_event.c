@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A history event from a peer or a damaged row: whatever is accepted gives valid JSON.
 #include "alertmanager/history/history_event.h"
-#include "base/text/json/json.h"
+#include "base/text/json/json_reader.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
 {
@@ -17,7 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
     json_object_end(&w);
     if (!history_event_decode(buf_str(&record), &again) || again.time != e.time ||
         history_signature(again.labels) != history_signature(e.labels) ||
-        !json_parse(buf_str(&text), false, &mem, NULL))
+        !json_check(buf_str(&text), NULL))
         abort();
     return 0;
 }

@@ -5,7 +5,7 @@
 
 #include "base/env/http_client.h"
 #include "base/text/codec/gzip.h"
-#include "base/text/json/json.h"
+#include "base/text/json/json_reader.h"
 #include "tests/support/request_body.h"
 
 #define WAIT_MAX       DUR_MINUTES(10)
@@ -125,7 +125,7 @@ static void check_body(struct exchange *x)
     check_no_secret(x->rig, body);
     if (!x->is_json || body.n == 0)
         return;
-    if (!json_parse(body, false, x->x.mem, NULL))
+    if (!json_check(body, NULL))
         panic("a reply is not JSON: %.*s", STR(body));
     buf_insert(&x->rig->replies, 0, body);
 }

@@ -30,5 +30,6 @@ static inline bool json_readers_agree(str text)
     const json *v = json_parse(text, false, &mem, NULL);
     struct json_reader r = json_reader_of(text, &mem);
     bool is_same = json_reads_as(&r, v, 0);
-    return json_read_end(&r) ? v && is_same : !v;
+    // cJSON also accepts some texts that the reader rejects.
+    return json_read_end(&r) ? v && is_same : !json_check(text, NULL);
 }

@@ -8,6 +8,7 @@
 #include "alertmanager/config/overlay.h"
 #include "alertmanager/wiring/health.h"
 #include "base/core/version.h"
+#include "base/text/json/json_reader.h"
 
 #define PROBLEMS_LISTED_MAX 8
 #define HOST_BYTES_MAX      255
@@ -149,7 +150,7 @@ static struct reply read_reply(const struct pending_query *a, str peer)
 {
     defer(arena_done) struct arena tree = {0};
     str text = peer_query_response(a->query, peer);
-    const json *says = json_parse(text, false, &tree, NULL);
+    const json *says = json_check(text, NULL) ? json_parse(text, false, &tree, NULL) : NULL;
     return says ? (struct reply){text, read_host(says, a->r->x->mem)} : (struct reply){0};
 }
 

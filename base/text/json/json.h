@@ -2,7 +2,8 @@
 // json.h: reads JSON with cJSON into an arena; typed getters with Go's leniency.
 //
 // The tree is freed with the arena. Invalid UTF-8 and lone surrogates become U+FFFD. Strings and
-// keys may contain NUL bytes.
+// keys may contain NUL bytes. cJSON accepts some invalid texts, such as a raw line break in a
+// string. Use json_check (json_reader.h) for a text that is passed on unchanged.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/err.h"
@@ -10,14 +11,9 @@
 
 typedef struct cJSON json; // walk with ->child and ->next, never by index
 
-#define JSON_DEPTH_MAX 100
-
-// Parses the first value of the text. Trailing data is an error unless rest_is_fine. Errors:
-// ERR_SYNTAX with the byte offset ("invalid character '}' at byte 12", "unexpected end of JSON
-// input"), ERR_LIMIT (nesting).
+// Parses the first value of the text. Trailing data is an error unless rest_is_fine. The errors are
+// those of json_check.
 json *json_parse(str text, bool rest_is_fine, struct arena *mem, struct err *err);
-// Parses the first value of *text and advances past it, for a sequence of values.
-json *json_parse_next(str *text, struct arena *mem, struct err *err);
 
 bool json_is_object(const json *v);
 bool json_is_array(const json *v);

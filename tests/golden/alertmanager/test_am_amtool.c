@@ -138,7 +138,9 @@ static const char *compare(struct tool_world *w, const cJSON *c, bool ok, struct
         return case_fail(mem, "printed %.*s", STR(out));
     if (case_get(c, "stdout") && !str_eq(out, place(mem, case_get_text(c, "stdout", mem))))
         return case_fail(mem, "printed:\n%.*s", STR(out));
-    if (str_find_str(err, case_get_text(c, "error", mem)) == STR_NONE)
+    // A syntax error in JSON gives a byte offset, where Go describes the state of its parser.
+    str error = case_get_text(c, "error", mem), lead = S("is it JSON?: invalid character");
+    if (!str_contains(err, str_contains(error, lead) ? lead : error))
         return case_fail(mem, "error %.*s", STR(err));
     size_t i = 0;
     for (const cJSON *v = want ? want->child : NULL; v; v = v->next, i++) {

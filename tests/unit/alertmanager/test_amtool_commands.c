@@ -77,7 +77,7 @@ static void another_version_is_remarked_on(void **state)
     }
     w.data = "no JSON"; // the check is silent, the command is not
     assert_false(tool_run_line(&w, URL "cluster"));
-    check_error(&w, "invalid character 'o' in literal null (expecting 'u')");
+    check_error(&w, "invalid character 'n' at byte 0");
     tool_world_done(&w);
 }
 
@@ -376,7 +376,7 @@ static void what_stands_before_a_mistake_is_imported(void **state)
         {"[{\"comment\":\"a\"},5]", "new-a\n",
          "json: cannot unmarshal number into Go value of type models.PostableSilence"},
         {"[{\"comment\":\"a\"} {}]", "new-a\n", "expected comma after array element"},
-        {"[{\"comment\":\"a\"},{\"comm", "new-a\n", "unexpected EOF"},
+        {"[{\"comment\":\"a\"},{\"comm", "new-a\n", "unexpected EOF in JSON input"},
         {"{\"comment\":\"a\"}", "", "not at beginning of value"},
         {"", "", "EOF"},
     };

@@ -231,7 +231,7 @@ static void answers_are_read_as_strictly_as_go_does(void **state)
     check_answer_text(&r, "{\"error\":1}",
                       BAD "\"{\\\"error\\\":1}\": json: a value is of another type");
     check_answer_text(&r, "[]", BAD "\"[]\": json: a value is of another type");
-    check_answer_text(&r, "", BAD "\"\": unexpected end of JSON input");
+    check_answer_text(&r, "", BAD "\"\": unexpected EOF in JSON input");
 #undef BAD
     attempt_rig_start(&r);
     attempt_rig_answer(&r, 200, "null");

@@ -53,7 +53,7 @@ static void telegrams_answers(void **state)
     check_telegram("{\"ok\":true,\"result\":true}", "telebot: result is True", FAILURE_OTHER);
     check_telegram("{\"ok\":true,\"result\":7}", "telebot: the result is not a message",
                    FAILURE_OTHER);
-    check_telegram("", "telebot: unexpected end of JSON input", FAILURE_OTHER);
+    check_telegram("", "telebot: unexpected EOF in JSON input", FAILURE_OTHER);
     check_telegram("{}", "telegram:  (0)", FAILURE_OTHER);
     check_telegram("{\"error_code\":400,\"description\":\"Bad Request: chat not found\"}",
                    "telegram: chat not found (400)", FAILURE_CLIENT);
@@ -368,8 +368,8 @@ static void wechat_without_a_token(void **state)
         true);
     check_token_answer(200, "{\"access_token\":7}",
                        "json: cannot unmarshal access_token into a string", false);
-    check_token_answer(200, "", "unexpected end of JSON input", false);
-    check_token_answer(502, "", "unexpected end of JSON input", true);
+    check_token_answer(200, "", "unexpected EOF in JSON input", false);
+    check_token_answer(502, "", "unexpected EOF in JSON input", true);
     check_token_answer(200, "{\"errcode\":-1}", "no access token for CorpID: c: errcode -1", true);
 
     struct attempt_rig r;
@@ -409,8 +409,7 @@ static void wechats_answers(void **state)
     check_wechat(429, "", "unexpected status code 429", true, FAILURE_RATE_LIMITED);
     check_wechat(200, "{\"errcode\":81013,\"errmsg\":\"invalid\"}", "invalid", false,
                  FAILURE_OTHER);
-    check_wechat(200, "{} x", "invalid character 'x' after top-level value at byte 3", true,
-                 FAILURE_OTHER);
+    check_wechat(200, "{} x", "invalid character 'x' at byte 3", true, FAILURE_OTHER);
     check_wechat(200, "{\"errcode\":\"0\"}", "json: cannot unmarshal the response", true,
                  FAILURE_OTHER);
 }

@@ -120,7 +120,7 @@ static void members_come_in_any_order(void **state)
         struct err err = ERR_INIT;
         assert_false(
             result_parse_prometheus(str_from(body, n), false, &mem, &(struct quota){0}, &r, &err));
-        check_str(err_str(&err), S("failed to decode response: unexpected end of JSON input"));
+        check_str(err_str(&err), S("failed to decode response: unexpected EOF in JSON input"));
     }
     assert_true(result_parse_prometheus(str_c(body), false, &mem, &(struct quota){0}, &r, NULL));
     memset(body, 0, sizeof(body));

@@ -33,22 +33,6 @@ static void values_have_types(void **state)
     arena_done(&mem);
 }
 
-static void values_in_a_row_are_read_one_by_one(void **state)
-{
-    (void)state;
-    struct arena mem = {0};
-    struct err err = ERR_INIT;
-    str text = S(" {\"a\":1} [2]x");
-    check_str(json_key(json_first(json_parse_next(&text, &mem, &err))), S("a"));
-    check_str(text, S(" [2]x"));
-    assert_true(json_number(json_first(json_parse_next(&text, &mem, &err))) == 2);
-    check_str(text, S("x"));
-    assert_null(json_parse_next(&text, &mem, &err));
-    assert_true(err.code == ERR_SYNTAX);
-    check_str(text, S("x"));
-    arena_done(&mem);
-}
-
 static void keys_are_found_as_go_finds_them(void **state)
 {
     (void)state;
@@ -77,6 +61,7 @@ static void texts_keep_all_bytes(void **state)
         {S("\"\\ud83d\\ud83d\\ude42\""), S("\xef\xbf\xbd🙂")},
         {S("\"a\xff\xc0\x80z\""), S("a\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbdz")},
         {S("\"\\\\u0000\\u0000\""), S("\\u0000\0")},
+        {S("\"\\u0000\\u00e9\\u0000\\uffff\""), S("\0é\0\xef\xbf\xbf")},
         {S("\"\x7f\""), S("\x7f")},
     };
     struct arena mem = {0};
@@ -113,26 +98,23 @@ static void errors_tell_what_and_where(void **state)
         str text;
         const char *want;
     } ROWS[] = {
-        {S(""), "unexpected end of JSON input"},
-        {S("{\"a\":1"), "unexpected end of JSON input"},
-        {S("\"abc"), "unexpected end of JSON input"},
-        {S("{\"a\":}"), "invalid character '}' looking for beginning of value at byte 5"},
-        {S("[1,]"), "invalid character ']' looking for beginning of value at byte 3"},
-        {S("{,}"), "invalid character ',' looking for beginning of object key string at byte 1"},
-        {S("{\"a\" 1}"), "invalid character '1' after object key at byte 5"},
-        {S("{\"a\":1 \"b\"}"), "invalid character '\"' after object key:value pair at byte 7"},
-        {S("[1 2]"), "invalid character '2' after array element at byte 3"},
-        {S("tru!"), "invalid character '!' in literal true (expecting 'e') at byte 3"},
-        {S("01"), "invalid character '1' after top-level value at byte 1"},
-        {S("-x"), "invalid character 'x' in numeric literal at byte 1"},
-        {S("1.e5"), "invalid character 'e' after decimal point in numeric literal at byte 2"},
-        {S("1e+"), "unexpected end of JSON input"},
-        {S("\"\n\""), "invalid character '\\n' in string literal at byte 1"},
-        {S("\"\\q\""), "invalid character 'q' in string escape code at byte 2"},
-        {S("\"\\u00g0\""), "invalid character 'g' in \\u hexadecimal character escape at byte 5"},
-        {S("'a'"), "invalid character '\\'' looking for beginning of value at byte 0"},
-        {S("\xef\xbb\xbf{}"), "invalid character 'ï' looking for beginning of value at byte 0"},
-        {S("{} x"), "invalid character 'x' after top-level value at byte 3"},
+        {S(""), "unexpected EOF in JSON input"},
+        {S("{\"a\":1"), "unexpected EOF in JSON input"},
+        {S("\"abc"), "unexpected EOF in JSON input"},
+        {S("{\"a\":1,"), "unexpected EOF in JSON input"},
+        {S("[[]"), "unexpected EOF in JSON input"},
+        {S("{\"a\":}"), "invalid character '}' at byte 5"},
+        {S("[1,]"), "invalid character ']' at byte 3"},
+        {S("{,}"), "invalid character ',' at byte 1"},
+        {S("{\"a\" 1}"), "invalid character '1' at byte 5"},
+        {S("[\"\xff\xff\" 2]"), "invalid character '2' at byte 6"},
+        {S("tru!"), "invalid character 't' at byte 0"},
+        {S("-x"), "invalid character 'x' at byte 1"},
+        {S("\"\\q\""), "invalid character '\\' at byte 1"},
+        {S("\"C:\\users\""), "invalid character '\\' at byte 3"},
+        {S("\x1f\x8b"), "invalid character 0x1f at byte 0"},
+        {S("{} x"), "invalid character 'x' at byte 3"},
+        {S("{} \\q"), "invalid character '\\' at byte 3"},
     };
     struct arena mem = {0};
     for (size_t i = 0; i < ARRAY_LEN(ROWS); i++) {
@@ -146,18 +128,33 @@ static void errors_tell_what_and_where(void **state)
     arena_done(&mem);
 }
 
+static void the_check_accepts_only_the_standard_grammar(void **state)
+{
+    (void)state;
+    static const str BAD[] = {
+        S("01"),     S("1.e5"),           S("1e+"),  S("1e+-1"), S("-"),     S("+1"),    S("nul"),
+        S("\"\n\""), S("\xef\xbb\xbf{}"), S("[1,]"), S("[,1]"),  S("{1:1}"), S("[[]1]"), S("[1}")};
+    for (size_t i = 0; i < ARRAY_LEN(BAD); i++) {
+        if (json_check(BAD[i], NULL))
+            fail_msg("%.*s was accepted", STR(BAD[i]));
+    }
+    assert_true(json_check(S(" [-0.5E+1,1e-1,0,{\"\\n\":[],\"ä\":{}},true,false,null] "), NULL));
+}
+
 static void nesting_is_limited(void **state)
 {
     (void)state;
-    struct arena mem = {0};
-    char text[2 * (JSON_DEPTH_MAX + 1)];
+    defer(arena_done) struct arena mem = {0};
+    char text[2 * 2000];
     struct err err = ERR_INIT;
-    memset(text, '[', JSON_DEPTH_MAX + 1);
-    memset(text + JSON_DEPTH_MAX + 1, ']', JSON_DEPTH_MAX + 1);
+    memset(text, '[', 2000);
+    memset(text + 2000, ']', 2000);
     assert_null(json_parse(str_from(text, sizeof(text)), false, &mem, &err));
     assert_int_equal(err.code, ERR_LIMIT);
-    assert_non_null(json_parse(str_from(text + 1, sizeof(text) - 2), false, &mem, &err));
-    arena_done(&mem);
+    const size_t depth = JSON_DEPTH_MAX;
+    assert_non_null(json_parse(str_from(text + 2000 - depth, 2 * depth), false, &mem, NULL));
+    assert_true(json_check(str_from(text + 2000 - depth, 2 * depth), NULL));
+    assert_false(json_check(str_from(text + 1999 - depth, 2 * depth + 2), NULL));
 }
 
 // ---- writing ------------------------------------------------------------------------------------
@@ -306,11 +303,11 @@ int test_json(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_have_types),
-        cmocka_unit_test(values_in_a_row_are_read_one_by_one),
         cmocka_unit_test(keys_are_found_as_go_finds_them),
         cmocka_unit_test(texts_keep_all_bytes),
         cmocka_unit_test(long_numbers_are_rounded),
         cmocka_unit_test(errors_tell_what_and_where),
+        cmocka_unit_test(the_check_accepts_only_the_standard_grammar),
         cmocka_unit_test(nesting_is_limited),
         cmocka_unit_test(commas_stand_between),
         cmocka_unit_test(escapes_follow_the_profile),
