@@ -105,9 +105,9 @@ ONLY_IN = {
     "base/io": ["uv.h", "curl/", "microhttpd.h", "ares.h", "gnutls/", "openssl/", "librdkafka/"],
     "base/text": ["cjson/", "yaml.h", "re2/", "zstd.h", "zlib.h", "snappy-c.h", "unistr.h", "unictype.h", "unicase.h"],
 }
-# Single files that may include such a header: AES-GCM, MD5, CRC-32, the UTF-8 encoder, and the libraries' versions.
+# Single files that may include such a header: AES-GCM, MD5, UTF-8, and the libraries' versions.
 MAY_USE = {("base/text/codec/aead.c", "gnutls/"), ("base/text/codec/digest.c", "gnutls/"),
-           ("base/core/hash.c", "zlib.h"), ("base/core/utf8.c", "unistr.h"),
+           ("base/core/utf8.c", "unistr.h"),
            *(("base/io/process/library_metrics.c", header) for header in ("cjson/", "yaml.h", "zlib.h", "zstd.h"))}
 
 

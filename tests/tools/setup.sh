@@ -8,7 +8,7 @@ STATIC_PACKAGES=("${TOOL_PACKAGES[@]}" dpkg-dev)
 LIBRARY_PACKAGES=(
     libuv1-dev libmicrohttpd-dev libcurl4-openssl-dev libc-ares-dev libcjson-dev libyaml-dev
     libsodium-dev libssl-dev libgnutls28-dev libre2-dev libprotobuf-c-dev libsnappy-dev libzstd-dev
-    libcrypt-dev libunistring-dev libidn2-dev libxxhash-dev zlib1g-dev libsqlite3-dev librdkafka-dev
+    libcrypt-dev libunistring-dev libidn2-dev libdeflate-dev libxxhash-dev zlib1g-dev libsqlite3-dev librdkafka-dev
 )
 BUILD_PACKAGES=("${TOOL_PACKAGES[@]}" "${LIBRARY_PACKAGES[@]}")
 RELEASE_PACKAGES=(buildah skopeo jq)
