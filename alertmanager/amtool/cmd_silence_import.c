@@ -14,8 +14,9 @@
 struct import {
     struct amtool *t;
     struct client client;
-    str text, rest; // the file, and its unparsed part
-    bool is_object, is_first, is_at_end;
+    str text;
+    struct json_reader json; // stands before the next silence in `text`
+    bool is_at_end;
     size_t count, failed, open;
     struct err err; // the error in the input, if any
 };
@@ -40,55 +41,27 @@ static bool input_fail(struct import *im)
     return err_wrap(&im->err, "couldn't unmarshal input data, is it JSON?");
 }
 
-// Consumes one value. Returns an empty text if the value is malformed.
-static str next_value(struct import *im)
-{
-    struct json_reader r = json_reader_of(im->rest, NULL);
-    str value = json_read_raw(&r);
-    if (r.has_failed)
-        json_reader_explain(&r, im->text, &im->err);
-    im->rest = str_from(r.p, (size_t)(r.end - r.p));
-    return value;
-}
-
-// Consumes the opening bracket. Another value in its place is skipped, as upstream does.
 static bool begin_input(struct import *im)
 {
-    im->rest = str_trim(im->rest);
-    if (im->rest.n == 0) {
-        err_set(&im->err, ERR_SYNTAX, "EOF");
-        return input_fail(im);
-    }
-    im->is_object = im->rest.p[0] == '{';
-    if (im->rest.p[0] == '[' || im->is_object) {
-        im->rest = str_skip(im->rest, 1);
+    im->json = json_reader_of(im->text, NULL);
+    im->is_at_end = json_read_null(&im->json); // Go writes an empty list as null
+    if (!im->is_at_end)
+        json_read_array(&im->json);
+    if (!im->json.has_failed)
         return true;
-    }
-    return next_value(im).n || input_fail(im);
+    if (json_check(im->text, &im->err))
+        err_set(&im->err, ERR_SYNTAX, "the input must be a list of silences");
+    return input_fail(im);
 }
 
 static bool read_next(struct import *im, struct arena *mem, const json **ret)
 {
-    im->rest = str_trim(im->rest);
-    if (im->rest.n == 0 || im->rest.p[0] == ']' || im->rest.p[0] == '}') {
-        im->is_at_end = true;
+    im->is_at_end = !json_read_item(&im->json);
+    str value = im->is_at_end ? S("") : json_read_raw(&im->json);
+    if (im->json.has_failed)
+        return json_reader_explain(&im->json, im->text, &im->err) || input_fail(im);
+    if (im->is_at_end)
         return false;
-    }
-    if (im->is_object) { // an object has keys here, not silences
-        err_set(&im->err, ERR_SYNTAX, "not at beginning of value");
-        return input_fail(im);
-    }
-    if (!im->is_first) {
-        if (im->rest.p[0] != ',') {
-            err_set(&im->err, ERR_SYNTAX, "expected comma after array element");
-            return input_fail(im);
-        }
-        im->rest = str_skip(im->rest, 1);
-    }
-    im->is_first = false;
-    str value = next_value(im);
-    if (value.n == 0)
-        return input_fail(im);
     *ret = json_parse(str_eq(value, S("null")) ? S("{}") : value, false, mem, &im->err);
     return (*ret && model_check(&MODEL_NEW_SILENCE, *ret, &im->err)) || input_fail(im);
 }
@@ -174,7 +147,7 @@ bool cmd_silence_import(struct amtool *t, struct err *err)
     str path = t->args.count ? t->args.items[0] : S("/dev/stdin");
     if (!env_file_read(t->env, path, IMPORT_BYTES_MAX, &text, err))
         return false;
-    struct import im = {.t = t, .text = buf_str(&text), .rest = buf_str(&text), .is_first = true};
+    struct import im = {.t = t, .text = buf_str(&text)};
     if (begin_input(&im)) {
         if (!client_open(&im.client, t, err))
             return false;

@@ -375,10 +375,11 @@ static void what_stands_before_a_mistake_is_imported(void **state)
     } ROWS[] = {
         {"[{\"comment\":\"a\"},5]", "new-a\n",
          "json: cannot unmarshal number into Go value of type models.PostableSilence"},
-        {"[{\"comment\":\"a\"} {}]", "new-a\n", "expected comma after array element"},
+        {"[{\"comment\":\"a\"} {}]", "new-a\n", "invalid character '{' at byte 17"},
         {"[{\"comment\":\"a\"},{\"comm", "new-a\n", "unexpected EOF in JSON input"},
-        {"{\"comment\":\"a\"}", "", "not at beginning of value"},
-        {"", "", "EOF"},
+        {"{\"comment\":\"a\"}", "", "the input must be a list of silences"},
+        {"[{\"comment\":\"a\"}", "new-a\n", "unexpected EOF in JSON input"},
+        {"", "", "unexpected EOF in JSON input"},
     };
     struct tool_world w;
     tool_world_init(&w);
@@ -391,7 +392,7 @@ static void what_stands_before_a_mistake_is_imported(void **state)
                                      ROWS[i].error)
                             .p);
     }
-    fake_file_set(&w.fake, "/dev/stdin", S(" [ {\"comment\":\"a\"} , null"));
+    fake_file_set(&w.fake, "/dev/stdin", S(" [ {\"comment\":\"a\"} , null ]"));
     assert_true(tool_run_line(&w, TO "silence import -w 1"));
     check_out(&w, "new-a\nnew-\n");
     tool_world_done(&w);
