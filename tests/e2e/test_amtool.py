@@ -378,9 +378,11 @@ def run_case(a, canned, case, always):
     args = [] if case.get("no_url") else ["--alertmanager.url=http://" + canned.address]
     run = a.run("--no-version-check", *args, *map(place, case["args"]), input=case.get("stdin", ""), env={"HOME": home})
     a.checks += 1
+    # A syntax error in JSON gives a byte offset, where Go describes the state of its parser.
+    error = "".join(case.get("error", "").partition("is it JSON?: invalid character")[:2])
     return (run.returncode == case["exit"] and ("stdout" not in case or run.stdout == place(case["stdout"])) and
             ("stdout_json" not in case or is_match(case["stdout_json"], json.loads(run.stdout))) and
-            case.get("error", "") in run.stderr and len(canned.requests) == len(case["requests"]) and
+            error in run.stderr and len(canned.requests) == len(case["requests"]) and
             all(map(is_asked, case["requests"], canned.requests))), run
 
 
