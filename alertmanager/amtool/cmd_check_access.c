@@ -24,7 +24,7 @@ static bool read_text(struct amtool *t, str path, size_t bytes_max, struct arena
                       struct err *err)
 {
     defer(buf_wipe) struct buf text = {0};
-    if (!env_file_read(t->env, path, bytes_max, &text, err))
+    if (!env_file_read_yaml(t->env, path, bytes_max, &text, err))
         return false;
     *ret = arena_str(mem, buf_str(&text));
     return true;

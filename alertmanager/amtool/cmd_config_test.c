@@ -43,7 +43,7 @@ static bool run_file(struct tester *x, struct test_report *report)
     struct buf text = {.mem = &report->mem};
     struct err err = ERR_INIT;
     struct test_file file;
-    if (!env_file_read(t->env, report->path, TEST_FILE_BYTES_MAX, &text, &err))
+    if (!env_file_read_yaml(t->env, report->path, TEST_FILE_BYTES_MAX, &text, &err))
         return test_file_error(&report->errors, report->path, 0, err_str(&err));
     if (!test_file_parse(buf_str(&text), report->path, &report->mem, &file, &report->errors))
         return false;

@@ -52,7 +52,7 @@ static bool add_file(struct amtool_defaults *d, struct env *env, str path, struc
     defer(buf_done) struct buf text = {0};
     struct err why = ERR_INIT;
     struct yaml_node *document;
-    if (!env_file_read(env, path, CONFIG_FILE_BYTES_MAX, &text, &why)) {
+    if (!env_file_read_yaml(env, path, CONFIG_FILE_BYTES_MAX, &text, &why)) {
         if (why.code == ERR_NOT_FOUND)
             return true;
     } else if (yaml_parse(arena_str(mem, buf_str(&text)), &(struct yaml_options){0}, mem, &document,

@@ -326,7 +326,7 @@ struct config *config_load_file(str path, const struct config_options *opt, stru
                                 struct err *err)
 {
     defer(buf_done) struct buf text = {.max = CONFIG_BYTES_MAX};
-    if (!env_file_read(opt->env, path, CONFIG_BYTES_MAX, &text, err))
+    if (!env_file_read_yaml(opt->env, path, CONFIG_BYTES_MAX, &text, err))
         return NULL;
     if (ret_text) {
         buf_clear(ret_text);

@@ -13,7 +13,7 @@ bool http_file_load(struct env *env, str path, struct arena *mem, const struct h
     struct http_conf *conf = http_conf_default(mem);
     struct yaml_node *document;
     str dir, name;
-    if (!env_file_read(env, path, HTTP_CONFIG_BYTES_MAX, &text, err) ||
+    if (!env_file_read_yaml(env, path, HTTP_CONFIG_BYTES_MAX, &text, err) ||
         !yaml_parse(arena_str(mem, buf_str(&text)), &(struct yaml_options){0}, mem, &document,
                     err) ||
         !yaml_bind(&(struct yaml_binder){.mem = mem}, document, &HTTP_CONF_YAML, conf, err))

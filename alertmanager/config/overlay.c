@@ -365,7 +365,7 @@ static bool add_version(struct applier *a, str text, struct err *err)
 
 static uint64_t read_file(struct env *env, str path, struct buf *text, struct err *err)
 {
-    return env_file_read(env, path, CONFIG_BYTES_MAX, text, err) ? xxh64(buf_str(text)) : 0;
+    return env_file_read_yaml(env, path, CONFIG_BYTES_MAX, text, err) ? xxh64(buf_str(text)) : 0;
 }
 
 uint64_t overlay_digest_now(struct env *env, str path)

@@ -209,7 +209,7 @@ static void add_source(struct reader *r, str path, str text, const struct yaml_s
 static bool read_included(struct reader *r, str path, struct err *err)
 {
     defer(buf_done) struct buf text = {0};
-    if (!env_file_read(r->opt->env, path, CONFIG_BYTES_MAX, &text, err))
+    if (!env_file_read_yaml(r->opt->env, path, CONFIG_BYTES_MAX, &text, err))
         return false;
     if (text.n > r->bytes_left)
         return err_set(err, ERR_LIMIT, "configuration is larger than %zu bytes", CONFIG_BYTES_MAX);
@@ -321,7 +321,7 @@ static uint64_t digest_now(struct env *env, struct str_list paths)
     struct err err = ERR_INIT;
     for (size_t i = 0; i < paths.count && err.code != ERR_TIMEOUT; i++) {
         defer(buf_done) struct buf text = {0};
-        bool is_read = env_file_read(env, paths.items[i], CONFIG_BYTES_MAX, &text, &err);
+        bool is_read = env_file_read_yaml(env, paths.items[i], CONFIG_BYTES_MAX, &text, &err);
         sum += config_file_digest(paths.items[i], buf_str(&text)) + !is_read;
     }
     return sum;

@@ -72,8 +72,8 @@ static void read_file(void *job)
     a->previous_text = a->text;
     a->text = (struct buf){0};
     a->read_error = (struct err)ERR_INIT;
-    env_file_read(a->am->env, a->am->opt.web_access_file, ACCESS_FILE_BYTES_MAX, &a->text,
-                  &a->read_error);
+    env_file_read_yaml(a->am->env, a->am->opt.web_access_file, ACCESS_FILE_BYTES_MAX, &a->text,
+                       &a->read_error);
 }
 
 static void on_file_read(void *job)
@@ -112,7 +112,8 @@ bool am_access_start(struct am *am, struct err *err)
     struct am_access *a = am->access = mem_new(struct am_access);
     a->am = am;
     timer_init(&a->timer, on_timer, a);
-    if (!env_file_read(am->env, am->opt.web_access_file, ACCESS_FILE_BYTES_MAX, &a->text, err) ||
+    if (!env_file_read_yaml(am->env, am->opt.web_access_file, ACCESS_FILE_BYTES_MAX, &a->text,
+                            err) ||
         !activate(a, err))
         return err_wrap(err, "cannot load the access file %.*s", STR(am->opt.web_access_file));
     env_timer_after(am->env, &a->timer, READ_INTERVAL);

@@ -18,6 +18,7 @@ size_t utf8_count(str s);                        // code points, invalid bytes c
 void buf_put_rune(struct buf *b, uint32_t rune); // an invalid rune becomes U+FFFD
 void buf_put_repaired(struct buf *b, str s);     // invalid bytes become U+FFFD
 
-// Removes UTF-8's byte-order mark from the content of a text file. If the content has a NUL byte,
+void buf_remove_byte_order_mark(struct buf *b); // UTF-8's
+// Removes that mark from the content of a text file. If the content has a NUL byte,
 // it empties the buffer and fails with ERR_INVALID and a message that begins with `name`.
 bool buf_accept_text(struct buf *b, str name, struct err *err);

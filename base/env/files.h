@@ -55,6 +55,15 @@ static inline bool env_file_read(struct env *e, str path, size_t bytes_max, stru
     return env_file_read_bytes(e, path, bytes_max, out, err) && buf_accept_text(out, path, err);
 }
 
+// The same for YAML, which may be in UTF-16: libyaml decodes that, as upstream's parser does.
+static inline bool env_file_read_yaml(struct env *e, str path, size_t bytes_max, struct buf *out,
+                                      struct err *err)
+{
+    bool ok = env_file_read_bytes(e, path, bytes_max, out, err);
+    buf_remove_byte_order_mark(out);
+    return ok;
+}
+
 // Reads a file as it is now, at start-up or in a file task. Errors: those of env_file_read_bytes;
 // ERR_TIMEOUT after `wait`; ERR_CANCELED.
 static inline bool env_file_try(struct env *e, str path, dur_ns wait, struct buf *out,

@@ -55,7 +55,7 @@ bool cluster_tls_read(struct env *env, str path, struct arena *mem, struct clust
 {
     defer(buf_done) struct buf text = {0};
     str dir, name;
-    if (!env_file_read(env, path, CLUSTER_TLS_BYTES_MAX, &text, err))
+    if (!env_file_read_yaml(env, path, CLUSTER_TLS_BYTES_MAX, &text, err))
         return false;
     if (!str_cut_last(path, '/', &dir, &name))
         dir = S("");

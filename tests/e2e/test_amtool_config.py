@@ -94,12 +94,10 @@ class AmtoolConfig(unittest.TestCase):
         self.world.write("am.yml", config_of(UPSTREAM_KINDS))
         text = "config_file: am.yml\r\ntests:\r\n- name: ü\r\n  labels: {kind: email}\r\n  receivers: [email]\r\n"
         path = pathlib.Path(self.world.folder, "t.yml")
-        path.write_bytes(text.encode("utf-8-sig"))
-        report, = json.loads(self.amtool("config", "test", "-o", "json", "t.yml").stdout)
-        self.assertEqual(report["tests"], [{"name": "ü", "line": 3, "passed": True, "failures": []}])
-        path.write_bytes(text.encode("utf-16"))
-        refused = self.amtool("config", "test", "t.yml", status=1)
-        self.assertIn("t.yml has a NUL byte, as text in UTF-16 has", refused.stdout + refused.stderr)
+        for encoding in ("utf-8-sig", "utf-16"):
+            path.write_bytes(text.encode(encoding))
+            report, = json.loads(self.amtool("config", "test", "-o", "json", "t.yml").stdout)
+            self.assertEqual(report["tests"], [{"name": "ü", "line": 3, "passed": True, "failures": []}])
 
     def check_every_kind(self, kinds, **options):
         self.am = self.world.alertmanager("am", config_of(kinds), cluster=False, **options).start()

@@ -19,7 +19,7 @@ static bool expand(const void *owner, str *value, struct err *err)
 static bool read_text(struct env *env, const struct vmalert_options *o, struct buf *out,
                       struct err *err)
 {
-    return env_file_read(env, o->datasource_config, DATASOURCE_CONFIG_BYTES_MAX, out, err);
+    return env_file_read_yaml(env, o->datasource_config, DATASOURCE_CONFIG_BYTES_MAX, out, err);
 }
 
 bool vmalert_read_datasources(struct env *env, struct vmalert_options *o, struct err *err)

@@ -132,7 +132,7 @@ static bool read_text(struct rule_reader *r, str path, struct buf *raw, str *ret
 {
     if (path_is_url(path))
         return rule_urls_text(r->urls, path, ret, err);
-    if (!env_file_read(r->env, path, RULE_FILE_BYTES_MAX, raw, err))
+    if (!env_file_read_yaml(r->env, path, RULE_FILE_BYTES_MAX, raw, err))
         return err_wrap(err, "error while reading file \"%.*s\"", STR(path));
     *ret = buf_str(raw);
     return true;

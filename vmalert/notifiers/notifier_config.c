@@ -242,7 +242,7 @@ struct notifier_config *notifier_config_load(const struct sd_environment *from, 
                                              struct err *err)
 {
     defer(buf_done) struct buf text = {0};
-    if (!env_file_read(from->env, path, NOTIFIER_CONFIG_BYTES_MAX, &text, err)) {
+    if (!env_file_read_yaml(from->env, path, NOTIFIER_CONFIG_BYTES_MAX, &text, err)) {
         err_wrap(err, "error reading config file");
         return NULL;
     }

@@ -178,7 +178,7 @@ static bool read_auth(struct comparison *c, str path)
     struct buf text = {.mem = c->mem};
     struct yaml_node *document;
     if (path.n &&
-        (!env_file_read(c->loop->env, path, AUTH_FILE_BYTES_MAX, &text, c->err) ||
+        (!env_file_read_yaml(c->loop->env, path, AUTH_FILE_BYTES_MAX, &text, c->err) ||
          !yaml_parse(buf_str(&text), &(struct yaml_options){0}, c->mem, &document, c->err) ||
          !yaml_bind(&(struct yaml_binder){.mem = c->mem}, document, &CLIENT_AUTH_YAML, auth,
                     c->err)))

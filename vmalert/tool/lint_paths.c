@@ -71,7 +71,7 @@ static bool may_have_rules(struct env *env, str path)
     defer(arena_done) struct arena mem = {0};
     struct yaml_node **documents;
     size_t count;
-    if (!env_file_read(env, path, RULE_FILE_BYTES_MAX, &text, NULL))
+    if (!env_file_read_yaml(env, path, RULE_FILE_BYTES_MAX, &text, NULL))
         return true;
     if (!has_rule_word(buf_str(&text)))
         return false;

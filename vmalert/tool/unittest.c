@@ -205,7 +205,7 @@ static bool add_text(struct texts *t, str name, str text, struct err *err)
 static bool add_path(struct env *env, struct texts *t, str path, struct err *err)
 {
     defer(buf_done) struct buf text = {0};
-    if (!env_file_read(env, path, UNITTEST_FILE_BYTES_MAX, &text, err))
+    if (!env_file_read_yaml(env, path, UNITTEST_FILE_BYTES_MAX, &text, err))
         return err_wrap(err, "error while reading file \"%.*s\"", STR(path));
     return add_text(t, path, buf_str(&text), err);
 }

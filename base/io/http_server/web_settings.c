@@ -53,7 +53,7 @@ static void version_done(struct version *v)
 
 static bool version_read(const struct web_settings *s, struct version *v)
 {
-    bool ok = env_file_read(s->env, s->path, WEBCONF_BYTES_MAX, &v->text, &v->error);
+    bool ok = env_file_read_yaml(s->env, s->path, WEBCONF_BYTES_MAX, &v->text, &v->error);
     v->stamp = hash_seeded(v->error.code, buf_str(&v->text));
     return ok;
 }

@@ -149,7 +149,7 @@ static void read_pattern(struct sd_file *sd, size_t conf_index, str pattern)
         struct target_file *f = file_get(sd, conf_index, paths[i]);
         f->round = sd->round;
         f->is_blank = false;
-        if (!env_file_read(sd->base.env, paths[i], SD_RESPONSE_BYTES_MAX, &text, &err) ||
+        if (!env_file_read_yaml(sd->base.env, paths[i], SD_RESPONSE_BYTES_MAX, &text, &err) ||
             !parse_file(f, buf_str(&text), &err))
             complain(sd, paths[i], &err);
     }
