@@ -92,7 +92,7 @@ void http_transfer_explain(struct http_call *call)
         explain_as(call, ERR_DETAIL_TLS,
                    "the server does not speak TLS and may be a plain HTTP server: ");
     } else if (is_cut_off(call)) {
-        explain_as(call, ERR_DETAIL_CUT_OFF, "the connection ended: ");
+        explain_as(call, ERR_DETAIL_CUT_OFF, "the connection ended (EOF): ");
     } else if (result == CURLE_SSL_CONNECT_ERROR || result == CURLE_PEER_FAILED_VERIFICATION ||
                says(call, " alert ")) {
         explain_as(call, ERR_DETAIL_TLS, "tls: ");

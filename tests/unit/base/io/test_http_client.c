@@ -546,11 +546,11 @@ static void failures_name_their_cause(void **state)
     script_init(&s, &l, NULL);
     s.closes = true;
     script_call(&s, (struct http_request){.method = S("POST")}, &a);
-    check_err(&a.err, "the connection ended: Empty reply from server");
+    check_err(&a.err, "the connection ended (EOF): Empty reply from server");
     assert_int_equal(a.err.detail, ERR_DETAIL_CUT_OFF);
     s.answer = "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nshort";
     script_call(&s, (struct http_request){0}, &a);
-    assert_true(str_starts(err_str(&a.err), S("the connection ended: ")));
+    assert_true(str_starts(err_str(&a.err), S("the connection ended (EOF): ")));
     assert_int_equal(a.err.detail, ERR_DETAIL_CUT_OFF);
     s.answer = "this is not HTTP\r\n\r\n";
     script_call(&s, (struct http_request){0}, &a);
