@@ -46,43 +46,40 @@ void re2_program_free(struct re2_program *p)
     delete p;
 }
 
-static enum re2_error error_from(RE2::ErrorCode code)
+static const struct problem {
+    RE2::ErrorCode code;
+    enum re2_error kind;
+    const char *text;
+} PROBLEMS[] = {
+    {RE2::NoError, RE2_OK, ""},
+    {RE2::ErrorBadEscape, RE2_BAD_PIECE, "invalid escape sequence"},
+    {RE2::ErrorBadCharClass, RE2_BAD_PIECE, "invalid character class"},
+    {RE2::ErrorBadCharRange, RE2_BAD_PIECE, "invalid character class range"},
+    {RE2::ErrorMissingBracket, RE2_BAD_PIECE, "missing closing ]"},
+    {RE2::ErrorMissingParen, RE2_BAD_PARENTHESES, "missing closing )"},
+    {RE2::ErrorUnexpectedParen, RE2_BAD_PARENTHESES, "unexpected )"},
+    {RE2::ErrorTrailingBackslash, RE2_BAD_PIECE, "trailing backslash at end of expression"},
+    {RE2::ErrorRepeatArgument, RE2_BAD_PIECE, "missing argument to repetition operator"},
+    {RE2::ErrorRepeatSize, RE2_BAD_PIECE, "invalid repeat count"},
+    {RE2::ErrorRepeatOp, RE2_BAD_PIECE, "invalid nested repetition operator"},
+    {RE2::ErrorBadPerlOp, RE2_BAD_PIECE, "invalid or unsupported Perl syntax"},
+    {RE2::ErrorBadUTF8, RE2_BAD_UTF8, "invalid UTF-8"},
+    {RE2::ErrorBadNamedCapture, RE2_BAD_PIECE, "invalid named capture"},
+    {RE2::ErrorPatternTooLarge, RE2_TOO_LARGE, "expression too large"},
+    {RE2::ErrorInternal, RE2_BAD_PIECE, "internal error"}, // also for any other code
+};
+
+static const problem &problem_of(const RE2 &re2)
 {
-    switch (code) {
-    case RE2::NoError:
-        return RE2_OK;
-    case RE2::ErrorInternal:
-        return RE2_INTERNAL;
-    case RE2::ErrorBadEscape:
-        return RE2_BAD_ESCAPE;
-    case RE2::ErrorBadCharClass:
-        return RE2_BAD_CLASS;
-    case RE2::ErrorBadCharRange:
-        return RE2_BAD_RANGE;
-    case RE2::ErrorMissingBracket:
-        return RE2_MISSING_BRACKET;
-    case RE2::ErrorMissingParen:
-        return RE2_MISSING_PAREN;
-    case RE2::ErrorUnexpectedParen:
-        return RE2_UNEXPECTED_PAREN;
-    case RE2::ErrorTrailingBackslash:
-        return RE2_TRAILING_BACKSLASH;
-    case RE2::ErrorRepeatArgument:
-        return RE2_REPEAT_ARGUMENT;
-    case RE2::ErrorRepeatSize:
-        return RE2_REPEAT_SIZE;
-    case RE2::ErrorRepeatOp:
-        return RE2_REPEAT_OPERATOR;
-    case RE2::ErrorBadPerlOp:
-        return RE2_BAD_PERL;
-    case RE2::ErrorBadUTF8:
-        return RE2_BAD_UTF8;
-    case RE2::ErrorBadNamedCapture:
-        return RE2_BAD_NAME;
-    case RE2::ErrorPatternTooLarge:
-        return RE2_TOO_LARGE;
-    }
-    return RE2_INTERNAL;
+    const problem *p = PROBLEMS;
+    while (p->code != re2.error_code() && p->code != RE2::ErrorInternal)
+        p++;
+    return *p;
+}
+
+const char *re2_program_error(struct re2_program *p)
+{
+    return problem_of(p->get()).text;
 }
 
 enum re2_error re2_program_compile(struct re2_program *p, const char **ret_piece, size_t *ret_n)
@@ -90,7 +87,7 @@ enum re2_error re2_program_compile(struct re2_program *p, const char **ret_piece
     const RE2 &re2 = p->get();
     *ret_piece = re2.error_arg().data();
     *ret_n = re2.error_arg().size();
-    return error_from(re2.error_code());
+    return problem_of(re2).kind;
 }
 
 size_t re2_program_group_count(struct re2_program *p)

@@ -13,24 +13,8 @@ extern "C" {
 
 struct re2_program;
 
-enum re2_error {
-    RE2_OK,
-    RE2_INTERNAL,
-    RE2_BAD_ESCAPE,
-    RE2_BAD_CLASS,
-    RE2_BAD_RANGE,
-    RE2_MISSING_BRACKET,
-    RE2_MISSING_PAREN,
-    RE2_UNEXPECTED_PAREN,
-    RE2_TRAILING_BACKSLASH,
-    RE2_REPEAT_ARGUMENT,
-    RE2_REPEAT_SIZE,
-    RE2_REPEAT_OPERATOR,
-    RE2_BAD_PERL,
-    RE2_BAD_UTF8,
-    RE2_BAD_NAME,
-    RE2_TOO_LARGE,
-};
+// The errors for which libre2 names no part of the pattern have a kind of their own.
+enum re2_error { RE2_OK, RE2_BAD_PIECE, RE2_BAD_PARENTHESES, RE2_BAD_UTF8, RE2_TOO_LARGE };
 
 // Copies the pattern.
 struct re2_program *re2_program_new(const char *pattern, size_t n, size_t program_bytes_max);
@@ -38,6 +22,7 @@ void re2_program_free(struct re2_program *p); // NULL is fine
 
 // Compiles at once. On error, *ret_piece is the faulty part of the pattern, owned by the program.
 enum re2_error re2_program_compile(struct re2_program *p, const char **ret_piece, size_t *ret_n);
+const char *re2_program_error(struct re2_program *p); // in Go's words, which API clients get
 
 size_t re2_program_group_count(struct re2_program *p);
 int re2_program_group_index(struct re2_program *p, const char *name, size_t n); // -1: none
