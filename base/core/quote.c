@@ -65,18 +65,9 @@ bool rune_is_visible(uint32_t rune)
 // Reads exactly `count` digits from the front of s.
 static bool take_digits(str *s, size_t count, uint32_t base, uint32_t *ret)
 {
-    if (s->n < count)
-        return false;
-    uint32_t x = 0;
-    for (size_t i = 0; i < count; i++) {
-        uint32_t digit = (uint32_t)char_hex(s->p[i]);
-        if (digit >= base)
-            return false;
-        x = x * base + digit;
-    }
-    *s = str_skip(*s, count);
-    *ret = x;
-    return true;
+    bool ok = str_read_digits(*s, count, base, ret);
+    *s = str_skip(*s, ok ? count : 0);
+    return ok;
 }
 
 bool unquote_escape(str *s, struct buf *out)

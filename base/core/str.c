@@ -156,6 +156,19 @@ bool str_to_u64(str s, uint64_t *ret)
     return true;
 }
 
+bool str_read_digits(str s, size_t count, uint32_t base, uint32_t *ret)
+{
+    uint64_t x = 0;
+    for (size_t i = 0; i < count; i++) {
+        uint32_t digit = (uint32_t)char_hex(str_at(s, i));
+        x = x * base + digit;
+        if (digit >= base || x > UINT32_MAX)
+            return false;
+    }
+    *ret = (uint32_t)x;
+    return count > 0;
+}
+
 bool str_to_i64(str s, int64_t *ret)
 {
     bool is_negative = s.n && s.p[0] == '-';

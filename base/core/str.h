@@ -136,6 +136,9 @@ str str_trim_right(str s, char c); // removes every trailing c
 
 // Decimal digits only, with a sign for i64; no white space. False on junk or overflow.
 bool str_to_u64(str s, uint64_t *ret);
+// Reads the first `count` bytes as digits of a base up to 16. Fails if there are none or too few,
+// or if the number has over 32 bits.
+bool str_read_digits(str s, size_t count, uint32_t base, uint32_t *ret);
 bool str_to_i64(str s, int64_t *ret);
 
 // Go's strconv.ParseFloat: decimal, hexadecimal, and Inf or NaN in any case; no underscores.

@@ -21,3 +21,6 @@ struct substitutes {
 
 void buf_put_substituted(struct buf *b, str s, const struct substitutes *table);
 void buf_put_html_escaped(struct buf *b, str s); // Go's html.EscapeString: < > & ' "
+// Decodes what stands between '&' and ';': a number such as #65 or #x41, or one of XML's five
+// names.
+bool entity_decode(str name, uint32_t *ret);

@@ -2,6 +2,7 @@
 #include "notify/integrations/telegram_html.h"
 
 #include "base/core/utf8.h"
+#include "base/text/encode.h"
 
 enum piece_kind { PIECE_CHARACTER, PIECE_OPENING, PIECE_CLOSING };
 
@@ -16,41 +17,16 @@ struct piece {
 
 // ---- pieces ------------------------------------------------------------------------------------
 
-static bool read_number(str digits, uint32_t *ret)
-{
-    bool is_hex = str_starts(digits, S("x")) || str_starts(digits, S("X"));
-    uint32_t number = 0;
-    for (size_t i = is_hex; i < digits.n; i++) {
-        int digit = char_hex(digits.p[i]);
-        if (digit < 0 || (!is_hex && digit > 9))
-            return false;
-        number = number * (is_hex ? 16 : 10) + (uint32_t)digit;
-    }
-    *ret = number;
-    return number > 0 && number <= 0x10FFFF;
-}
-
 // Reads an entity such as "&lt;" at the start of s, which must be '&'. Returns false if it is none.
 static bool read_entity(str s, struct piece *ret)
 {
-    static const struct {
-        str name;
-        uint32_t rune;
-    } names[] = {
-        {S_INIT("lt"), '<'}, {S_INIT("gt"), '>'}, {S_INIT("amp"), '&'}, {S_INIT("quot"), '"'}};
     size_t end = str_find(str_slice(s, 0, ENTITY_BYTES_MAX), ';');
     if (end == STR_NONE)
         return false;
     str name = str_slice(s, 1, end);
     *ret = (struct piece){.raw = str_slice(s, 0, end + 1)};
-    if (str_starts(name, S("#")))
-        return read_number(str_skip(name, 1), &ret->rune);
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        ret->rune = names[i].rune;
-        if (str_eq(name, names[i].name))
-            return true;
-    }
-    return false;
+    // Telegram knows neither &apos; nor NUL.
+    return !str_eq(name, S("apos")) && entity_decode(name, &ret->rune) && ret->rune > 0;
 }
 
 // Reads a tag at the start of s, which must be '<'. A '>' in the quotes of an attribute does not

@@ -4,6 +4,7 @@
 #include "base/core/hash.h"
 #include "base/core/map.h"
 #include "base/core/vec.h"
+#include "base/text/json/json_reader.h"
 
 struct finder {
     struct arena *mem;
@@ -25,20 +26,6 @@ static bool find_in_manifest(struct finder *f, struct rule_document at, str kind
 
 // ---- texts -------------------------------------------------------------------------------------
 
-// Returns the code unit of a "\uXXXX" at the start of s, or 0.
-static uint32_t json_escape_at(str s)
-{
-    uint32_t unit = 0;
-    if (s.n < 6 || !str_starts(s, S("\\u")))
-        return 0;
-    for (size_t i = 2; i < 6; i++) {
-        if (char_hex(s.p[i]) < 0)
-            return 0;
-        unit = unit << 4 | (uint32_t)char_hex(s.p[i]);
-    }
-    return unit;
-}
-
 // Rewrites each escaped surrogate pair as one \U escape. JSON writes a character beyond U+FFFF as
 // such a pair, which YAML rejects.
 static str with_pairs_joined(str json, struct arena *mem)
@@ -46,10 +33,9 @@ static str with_pairs_joined(str json, struct arena *mem)
     struct buf out = {.mem = mem};
     buf_reserve(&out, json.n);
     for (size_t n; json.n; json = str_skip(json, n)) {
-        uint32_t high = json_escape_at(json), low = high ? json_escape_at(str_skip(json, 6)) : 0;
-        if (high >> 10 == 0xd800 >> 10 && low >> 10 == 0xdc00 >> 10) {
-            buf_printf(&out, "\\U%08x", 0x10000 + ((high & 0x3ff) << 10 | (low & 0x3ff)));
-            n = 12;
+        uint32_t rune = json.p[0] == '\\' ? json_decode_escape(json, &n) : 0;
+        if (rune > 0xffff) {
+            buf_printf(&out, "\\U%08x", rune);
         } else {
             n = json.p[0] == '\\' ? 2 : 1;
             buf_put(&out, str_slice(json, 0, n));

@@ -77,11 +77,10 @@ static size_t escape_bytes(str written)
         return 0;
     char kind = written.p[1];
     size_t digits = kind == 'x' ? 2 : kind == 'u' ? 4 : kind == 'U' ? 8 : 0;
-    for (size_t i = 0; i < digits; i++) {
-        if (2 + i >= written.n || char_hex(written.p[2 + i]) < 0)
-            return 0;
-    }
-    return digits || strchr("ntreab0", kind) ? 2 + digits : 0;
+    uint32_t value;
+    bool is_valid = digits ? str_read_digits(str_skip(written, 2), digits, 16, &value)
+                           : strchr("ntreab0", kind) != NULL;
+    return is_valid ? 2 + digits : 0;
 }
 
 // Advances past one character of the file, of the value, or of both. Returns false on a mismatch.

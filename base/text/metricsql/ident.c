@@ -27,17 +27,7 @@ static size_t decode_escape(str s, uint32_t *ret)
         *ret = utf8_decode(s, &width);
         return width > 0 && *ret != RUNE_ERROR && rune_is_print(*ret) ? width : 0;
     }
-    if (s.n < 1 + digits)
-        return 0;
-    uint32_t rune = 0;
-    for (size_t i = 1; i <= digits; i++) {
-        int digit = char_hex(s.p[i]);
-        if (digit < 0)
-            return 0;
-        rune = rune << 4 | (uint32_t)digit;
-    }
-    *ret = rune;
-    return 1 + digits;
+    return str_read_digits(str_skip(s, 1), digits, 16, ret) ? 1 + digits : 0;
 }
 
 bool mql_ident_starts(str s)

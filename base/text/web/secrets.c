@@ -91,36 +91,11 @@ bool secrets_has(const struct secrets *s, str text)
 
 // ---- unescaping --------------------------------------------------------------------------------
 
-static bool read_number(str digits, size_t count, int base, uint32_t *ret)
-{
-    *ret = 0;
-    for (size_t i = 0; i < count; i++) {
-        int digit = i < digits.n ? char_hex(digits.p[i]) : -1;
-        if (digit < 0 || digit >= base)
-            return false;
-        *ret = *ret * (uint32_t)base + (uint32_t)digit;
-    }
-    return count > 0;
-}
-
 static size_t unescape_entity(str s, struct buf *out)
 {
-    static const struct {
-        const char *entity;
-        char c;
-    } NAMED[] = {{"&amp;", '&'}, {"&lt;", '<'}, {"&gt;", '>'}, {"&quot;", '"'}, {"&apos;", '\''}};
-    for (size_t i = 0; i < ARRAY_LEN(NAMED); i++) {
-        if (str_starts(s, str_c(NAMED[i].entity))) {
-            buf_put_c(out, NAMED[i].c);
-            return strlen(NAMED[i].entity);
-        }
-    }
     size_t end = str_find(str_slice(s, 0, strlen("&#1114111;")), ';');
-    bool is_hex = str_starts(s, S("&#x"));
-    str digits = str_slice(s, is_hex ? 3 : 2, end);
     uint32_t rune;
-    if (end == STR_NONE || !str_starts(s, S("&#")) ||
-        !read_number(digits, digits.n, is_hex ? 16 : 10, &rune))
+    if (end == STR_NONE || s.p[0] != '&' || !entity_decode(str_slice(s, 1, end), &rune))
         return 0;
     buf_put_rune(out, rune);
     return end + 1;
@@ -131,11 +106,11 @@ static size_t unescape_one(str s, struct buf *out)
 {
     uint32_t value;
     size_t byte_at = s.p[0] == '%' ? 1 : str_starts(s, S("\\x")) ? 2 : 0;
-    if (byte_at && read_number(str_skip(s, byte_at), 2, 16, &value)) {
+    if (byte_at && str_read_digits(str_skip(s, byte_at), 2, 16, &value)) {
         buf_put_c(out, (char)value);
         return byte_at + 2;
     }
-    if (str_starts(s, S("\\u")) && read_number(str_skip(s, 2), 4, 16, &value)) {
+    if (str_starts(s, S("\\u")) && str_read_digits(str_skip(s, 2), 4, 16, &value)) {
         buf_put_rune(out, value);
         return strlen("\\u0000");
     }

@@ -2,6 +2,7 @@
 #include "notify/integrations/aws/aws_xml.h"
 
 #include "base/core/utf8.h"
+#include "base/text/encode.h"
 
 // Takes the markup that begins with '<': a tag, a comment, CDATA or a processing instruction.
 static str take_markup(str *rest)
@@ -32,40 +33,10 @@ static bool is_start_of(str tag, str name) // "<name>", "<ns:name attribute="x">
     return str_eq(str_cut(full, ':', &prefix, &local) ? local : full, name);
 }
 
-static bool decode_number(str digits, uint32_t *ret) // "65" or "x41"
-{
-    bool is_hex = str_starts(digits, S("x"));
-    uint32_t value = 0;
-    for (size_t i = is_hex; i < digits.n; i++) {
-        uint32_t digit = (uint32_t)char_hex(digits.p[i]);
-        if (digit >= (is_hex ? 16 : 10))
-            return false;
-        value = value * (is_hex ? 16 : 10) + digit;
-        if (value > 0x10FFFF)
-            return false;
-    }
-    *ret = value;
-    return digits.n > is_hex;
-}
-
 static void put_entity(struct buf *out, str name)
 {
-    static const struct {
-        str name;
-        char c;
-    } ENTITIES[] = {{S_INIT("lt"), '<'},
-                    {S_INIT("gt"), '>'},
-                    {S_INIT("amp"), '&'},
-                    {S_INIT("quot"), '"'},
-                    {S_INIT("apos"), '\''}};
     uint32_t rune;
-    for (size_t i = 0; i < ARRAY_LEN(ENTITIES); i++) {
-        if (str_eq(name, ENTITIES[i].name)) {
-            buf_put_c(out, ENTITIES[i].c);
-            return;
-        }
-    }
-    if (str_starts(name, S("#")) && decode_number(str_skip(name, 1), &rune))
+    if (entity_decode(name, &rune))
         buf_put_rune(out, rune);
     else
         buf_printf(out, "&%.*s;", STR(name));
