@@ -275,6 +275,7 @@ CASES = {
     # Chains.
     "out-of-order": Case((leaf(LOWER), ROOT, MIDDLE, LOWER)),
     "duplicates-and-strangers": Case((UNDER_MIDDLE, UNDER_MIDDLE, OTHER, MIDDLE, MIDDLE)),
+    "renewed-intermediate-sent": Case((UNDER_MIDDLE, MIDDLE), trusted=(ROOT, middle(days=EXPIRED))),
     "expired-extra": Case((UNDER_MIDDLE, middle(days=EXPIRED), MIDDLE)),
     "cross-signed-by-unknown-first": unlike_go(Case((UNDER_MIDDLE, ca("middle", OTHER), OTHER, MIDDLE), SELF_MADE)),
     "expired-cross-signed-root": Case((GOOD, ca("root", OTHER, days=EXPIRED))),
