@@ -2,6 +2,7 @@
 // What only the static programs need. They must never load a library of the host: it would bring a
 // second glibc into the process, and crash it.
 #include <nss.h>
+#include <stdbool.h>
 
 // base/service/zoneinfo.h has the format. libraries.sh writes the file.
 __asm__(".pushsection .rodata\n"
@@ -31,4 +32,16 @@ int __wrap_CONF_modules_load_file_ex(void);
 int __wrap_CONF_modules_load_file_ex(void)
 {
     return 1;
+}
+
+// Here librdkafka shares cJSON with base/text/json, and would replace the allocator that json.c has
+// set before main. So only the first call counts.
+void __real_cJSON_InitHooks(void *hooks);
+void __wrap_cJSON_InitHooks(void *hooks);
+void __wrap_cJSON_InitHooks(void *hooks)
+{
+    static bool is_set;
+    if (!is_set)
+        __real_cJSON_InitHooks(hooks);
+    is_set = true;
 }
