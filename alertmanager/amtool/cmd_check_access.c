@@ -5,7 +5,7 @@
 // fails this check. The server only warns of such a name, so that removing a retired user from the
 // web configuration blocks no restart.
 #include "alertmanager/amtool/amtool.h"
-#include "alertmanager/config/access.h"
+#include "alertmanager/config/access/access.h"
 #include "base/env/files.h"
 
 struct check {

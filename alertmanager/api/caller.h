@@ -6,7 +6,7 @@
 // Thread: core.
 #pragma once
 #include "alertmanager/api/web.h"
-#include "alertmanager/config/access.h"
+#include "alertmanager/config/access/access.h"
 #include "base/text/json/json_writer.h"
 
 void caller_identify(struct web_request *r); // sets r->caller

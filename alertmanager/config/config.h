@@ -11,9 +11,9 @@
 // config_http.c, config_headers.c, config_include.c, config_route.c, config_receivers.c and
 // receivers/, config_outputs.c (tracing, event recorder).
 #pragma once
+#include "alertmanager/config/intervals/timeinterval.h"
 #include "alertmanager/config/route.h"
 #include "alertmanager/config/sources.h"
-#include "alertmanager/config/timeinterval.h"
 #include "base/model/tlsconf.h"
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"

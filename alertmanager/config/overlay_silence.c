@@ -2,8 +2,8 @@
 #include "alertmanager/config/overlay_silence.h"
 
 #include "alertmanager/config/config_internal.h"
+#include "alertmanager/config/intervals/written_date.h"
 #include "alertmanager/config/receivers/kinds.h"
-#include "alertmanager/config/written_date.h"
 #include "base/core/hash.h"
 
 #define YEAR        DUR_DAYS(366)

@@ -9,15 +9,8 @@
 // resolved alert leaves the group once the ledger, which tracks what each destination has received,
 // shows that no notification about it is still due. An empty group is removed.
 //
-// An alert is old if its startsAt lies more than group_wait before its arrival. Upstream flushes a
-// new group at once for such an alert, before one that inhibits it can arrive. Here that flush only
-// records what is owed. The old-alert wait follows, which lasts group_wait, but at most 30 s:
-//
-//   an old alert that can be inhibited      is flushed when that wait ends
-//   any other old alert                     is flushed after 1 s, with all of its group
-//   a later one that cannot be inhibited    causes a second flush when that wait ends
-//
-// The group of an escalation or a fallback route notifies each alert only after a wait of its own.
+// docs/architecture.md shows the four layers that implement this header, and groups/groups.h
+// explains their words.
 //
 // A reload creates a new dispatcher, which loads the alerts from the store and continues from the
 // ledger. The old one drains: it is freed when the requests under way have their responses.
@@ -166,6 +159,7 @@ struct group *dispatcher_find(const struct dispatcher *d, const struct route *ro
                               const struct labels *group_labels); // NULL if there is no such group
 size_t dispatcher_group_count(const struct dispatcher *d);
 
+struct group *group_from_notify(struct notify_group *n);
 const struct route *group_route(const struct group *g);
 const struct notify_group *group_notify(const struct group *g); // key, labels, uuid, …
 mono_ns group_next_tick(const struct group *g);                 // when the next flush is due
@@ -203,13 +197,3 @@ bool dispatcher_count_alerts(const struct dispatcher *d, struct slice *slice,
                              struct alert_count *count);
 // Counts the unresolved alerts of one group by state.
 void group_count_alerts(const struct group *g, time_ns now, size_t ret[ALERT_STATE_COUNT]);
-
-// ---- for muting.c ------------------------------------------------------------------------------
-
-struct group *group_from_notify(struct notify_group *n);
-// Returns the muting state of the alert with these labels, or NULL if it is not in the group.
-struct alert_mark *group_alert_mark(struct group *g, const struct labels *labels);
-// These two schedule a check of whether the group's muting has ended: the first for a silence that
-// lasts for `left`, the second for a time interval.
-void group_silenced_for(struct group *g, dur_ns left);
-void group_time_muted(struct group *g, enum notify_suppression how);

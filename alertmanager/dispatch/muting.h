@@ -6,8 +6,8 @@
 #include "alertmanager/dispatch/inhibit.h"
 #include "notify/notify.h"
 
-// muting_is_inactive returns whether the route is outside of all its active intervals. muting_is_on
-// is also true inside one of its mute intervals.
+// A route is "inactive" outside of all its active intervals. muting_is_on is true in either case.
+bool muting_is_in_mute_interval(const struct route *r, struct env *env, time_ns now);
 bool muting_is_inactive(const struct route *r, struct env *env, time_ns now);
 bool muting_is_on(const struct route *r, struct env *env, time_ns now);
 

@@ -5,7 +5,7 @@
 // alert is "handled" while it is acknowledged, silenced or inhibited.
 //
 // A wait belongs to a group, but each of its alerts has a copy, so that the wait outlives an edit
-// of the routes. dispatch/dispatch_escalation_check.c has the rules. When peers merge their copies,
+// of the routes. dispatch/rules/escalation_check.c has the rules. When peers merge their copies,
 // the latest end counts. If the alert has joined several waits since that end, the wait that began
 // first counts.
 //
@@ -43,6 +43,31 @@ struct wait {
 struct wait wait_none(uint64_t alert, uint64_t level, dur_ns length); // a wait that has not begun
 bool wait_is_running(const struct wait *w);                // also after its length has passed
 void wait_merge(struct wait *w, const struct wait *other); // keeps w's level and length
+
+// Returns false for wait_none: no check at any peer has seen the alert fire at this level.
+static inline bool wait_is_known(const struct wait *w)
+{
+    return w->expires_at != TIME_MIN;
+}
+
+// Makes the alert part of the wait that began at `since`.
+static inline void wait_join(struct wait *w, mono_ns since, mono_ns now)
+{
+    if (!wait_is_running(w)) // a wait counts as running only if joined_at is after ended_at
+        w->joined_at = MAX(now, w->ended_at + 1);
+    w->since = since;
+}
+
+// Takes the alert out of its wait.
+static inline void wait_leave(struct wait *w, enum wait_end why, mono_ns at)
+{
+    // An acknowledgement keeps the start of a running wait, so that an undo can restore that wait.
+    bool may_be_restored = why == WAIT_ACKNOWLEDGED && wait_is_running(w);
+    if (!may_be_restored)
+        w->since = MONO_NEVER;
+    w->end = why;
+    w->ended_at = MAX(at, MAX(w->joined_at, w->ended_at + 1)); // peers keep the latest end
+}
 
 // ---- the store ---------------------------------------------------------------------------------
 

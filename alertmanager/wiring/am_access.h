@@ -6,7 +6,7 @@
 // file is tried again at every reading, because the web configuration may get a new login late.
 // Thread: core.
 #pragma once
-#include "alertmanager/config/access.h"
+#include "alertmanager/config/access/access.h"
 #include "alertmanager/wiring/am.h"
 
 struct am_access {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Any bytes as --web.access-file. It is rejected with a reason, or a lookup finds each of its
 // names.
-#include "alertmanager/config/access.h"
+#include "alertmanager/config/access/access.h"
 
 static void on_mistake(UNUSED void *owner, const struct err *mistake)
 {

@@ -5,7 +5,7 @@
 //
 // A table is referred to by its index.
 #include "alertmanager/amtool/routing/test_file.h"
-#include "alertmanager/config/access.h"
+#include "alertmanager/config/access/access.h"
 #include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/field_check.h"
 #include "alertmanager/config/overlay.h"

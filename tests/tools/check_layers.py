@@ -6,6 +6,7 @@ import functools
 import pathlib
 import re
 import sys
+from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -74,6 +75,10 @@ BELOW: dict[str, str] = {
     "alertmanager/history": "alertmanager/states notify/delivery",
     "alertmanager/alerts": "alertmanager/config alertmanager/states gossip",
     "alertmanager/dispatch": "alertmanager/alerts",
+    "alertmanager/dispatch/groups": "alertmanager/dispatch",
+    "alertmanager/dispatch/rules": "alertmanager/dispatch/groups",
+    "alertmanager/dispatch/owed": "alertmanager/dispatch/rules",
+    "alertmanager/dispatch/loop": "alertmanager/dispatch/owed",
     "alertmanager/shadow": "alertmanager/config/diff alertmanager/dispatch",
     "alertmanager/wiring": "alertmanager/config/warnings alertmanager/shadow alertmanager/events alertmanager/history "
                            "base/service/discovery/k8s",
@@ -109,6 +114,14 @@ ONLY_IN = {
 MAY_USE = {("base/text/codec/aead.c", "gnutls/"), ("base/text/codec/digest.c", "gnutls/"),
            ("base/core/utf8.c", "unistr.h"),
            *(("base/io/process/library_metrics.c", header) for header in ("cjson/", "yaml.h", "zlib.h", "zstd.h"))}
+# Calls that only one of the dispatcher's layers may make.
+ONLY_CALLED_BY = {
+    "alertmanager/dispatch/owed": re.compile(
+        r"ledger_(add|open|merge|sync|edit|set_episode|changed|move|inherit|pass_episode|cancel_sent)"
+        r"|delivery_(move_record|minimal_inherit)"),
+    "alertmanager/dispatch/loop": re.compile(r"env_timer_\w+|pipeline_(flush_start|record_start|muters)"),
+}
+DEFINITION = re.compile(r"^(?!static)[a-z][^\n(]*?(\w+)\([^;{]*\)\n\{", re.MULTILINE)
 
 
 def layer_of(path: str) -> str:
@@ -157,6 +170,21 @@ def check_file(path):
     return [f"{name}:{number}: {why}" for number, why in bad]
 
 
+def check_dispatcher_calls() -> Iterator[str]:
+    """All layers include dispatch.h, which declares functions of each. So the includes alone prove nothing here."""
+    texts = {str(path.relative_to(ROOT)): re.sub(r"//.*", "", path.read_text())
+             for path in sorted(ROOT.glob("alertmanager/dispatch/*/*.[ch]"))}
+    homes = {function: layer_of(name) for name, text in texts.items() for function in DEFINITION.findall(text)}
+    for name, text in texts.items():
+        layer = layer_of(name)
+        for word in sorted(set(re.findall(r"(?<![.>\w])(?<!struct )\w+", text))):
+            if homes.get(word, layer) not in allowed(layer):
+                yield f"{name}: {layer} may not use {word} of {homes[word]}"
+            for owner, functions in ONLY_CALLED_BY.items():
+                if owner != layer and functions.fullmatch(word):
+                    yield f"{name}: only {owner} may call {word}"
+
+
 def main():
     files = [
         p
@@ -166,7 +194,7 @@ def main():
     ]
     if not files:
         sys.exit("no source files found")
-    bad = [line for p in files for line in check_file(p)]
+    bad = [line for p in files for line in check_file(p)] + list(check_dispatcher_calls())
     print("\n".join(bad))
     print(f"layers: {len(files)} files read, {len(bad)} violations")
     sys.exit(1 if bad else 0)

@@ -6,7 +6,7 @@
 // the month's intervals once per day. It ignores zones: a day is a date on the wall calendar.
 #pragma once
 #include "alertmanager/config/condition.h"
-#include "alertmanager/config/timeinterval.h"
+#include "alertmanager/config/intervals/timeinterval.h"
 #include "base/core/vec.h"
 
 struct interval_list {

@@ -5,7 +5,7 @@
 // answers whether the interval contains an instant, and when that answer changes.
 #pragma once
 #include "alertmanager/config/condition.h"
-#include "alertmanager/config/timeinterval.h"
+#include "alertmanager/config/intervals/timeinterval.h"
 #include "base/core/vec.h"
 
 struct timeline_period {

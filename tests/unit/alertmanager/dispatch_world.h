@@ -5,7 +5,7 @@
 // Each receiver also has a copy of its integration, with another destination. check_told expects
 // the same of both.
 #pragma once
-#include "alertmanager/dispatch/dispatch_internal.h"
+#include "alertmanager/dispatch/loop/loop.h"
 #include "alertmanager/dispatch/muting.h"
 #include "base/core/alloc.h"
 #include "tests/support/check.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // interval_text.h: parses a YAML list of time intervals without a configuration around it.
 #pragma once
-#include "alertmanager/config/timeinterval.h"
+#include "alertmanager/config/intervals/timeinterval.h"
 
 struct bare_list {
     struct yaml_list intervals;

@@ -349,7 +349,7 @@ static void an_imported_wait_dates_the_owed_page(UNUSED void **state)
     const struct alert *a = first_alert(&w);
     each_group_entry (m, alert_entries_find(w.dispatcher, a->labels)) {
         if (m->group->route->primary)
-            fallback_import(m->group, a, w.fake.mono - DUR_MINUTES(3));
+            group_import_wait(m->group, a, w.fake.mono - DUR_MINUTES(3));
     }
     end_with(&w, "180.0: q 1; ");
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Escalations and fallbacks in virtual time. `r` is the person on call and `q` the lead.
-#include "alertmanager/dispatch/dispatch_internal.h"
+#include "alertmanager/dispatch/loop/loop.h"
 #include "tests/unit/alertmanager/dispatch_world.h"
 
 #define SLOW_TIMERS "group_wait: 0s, group_interval: 30s, repeat_interval: 1h"
@@ -213,7 +213,7 @@ static void an_acknowledgement_ends_an_imported_wait(UNUSED void **state)
         edit(&w, ESCALATION);
         const struct alert *a = first_alert(&w);
         dispatcher_put_into_groups(w.dispatcher, (struct alert *)a);
-        escalation_import(entry_next(alert_entries_find(w.dispatcher, a->labels))->group, a, since);
+        group_import_wait(entry_next(alert_entries_find(w.dispatcher, a->labels))->group, a, since);
         fake_env_advance(&w.fake, DUR_SECONDS(40 - cases[i].imported_s));
         run_until(&w, 300);
         check_lead(&w, cases[i].want);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/config/timeinterval.h"
+#include "alertmanager/config/intervals/timeinterval.h"
 
 #include "base/service/zoneinfo.h"
 #include "base/text/yaml/yaml_print.h"
