@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs the checks of escalations and fallbacks, and acts on their results.
 //
-// Such a group is flushed like any other, but notifies only the alerts whose wait is over. "Checks"
+// Their groups are flushed like any other, but notify only the alerts whose wait is over. "Checks"
 // between the flushes find out when that is.
 #include "alertmanager/dispatch/loop/loop.h"
 
@@ -34,8 +34,8 @@ void waits_check_levels_above(const struct group *flushed)
     if (waits_is_empty(flushed->dispatcher->opt.waits)) // saves a lookup per alert and flush
         return;
     for (size_t i = 0; i < flushed->entry_count; i++) {
-        each_group_entry (
-            m, alert_entries_find(flushed->dispatcher, flushed->entries[i]->alert->labels)) {
+        const struct labels *labels = flushed->entries[i]->alert->labels;
+        each_group_entry (m, alert_entries_find(flushed->dispatcher, labels)) {
             if (m->group == flushed) // a group awaits no page of its own
                 continue;
             if (m->mark.awaits_page)

@@ -72,8 +72,7 @@ void rerouted_search_run(void *dispatcher)
         all->started_at = env_mono(d->opt.env);
         all->is_wanted = false;
     }
-    if (!rerouted_index_records(
-            d)) { // continue later, so that a large ledger does not block the event loop
+    if (!rerouted_index_records(d)) { // a large ledger must not block the event loop
         env_timer_after(d->opt.env, &all->timer, 0);
         return;
     }

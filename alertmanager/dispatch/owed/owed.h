@@ -15,7 +15,9 @@
 //      destination that has one of the alerts. It continues the incident under the former key, and
 //      sends nothing again.
 //   3. Otherwise the incident's own group does. That group has no entries, and only sends what the
-//      destination is still owed. The group of the first two cases is called the "host".
+//      destination is still owed.
+//
+// The home's or the heir's group is the record's "host".
 //
 // A receiver with another name may reach other people at the same destination. If an alert is now
 // routed to such a receiver, that receiver takes over what the former receiver was owed. It is also
