@@ -4,6 +4,8 @@
 #include <gnutls/crypto.h>
 #include <sodium.h>
 
+#include "base/core/alloc.c"
+
 static_assert(SHA256_BYTES == crypto_hash_sha256_BYTES, "SHA-256 has 32 bytes");
 static_assert(SHA256_BYTES == crypto_auth_hmacsha256_BYTES, "and so has its HMAC");
 
@@ -12,9 +14,12 @@ static const uint8_t *bytes_of(str s) // libsodium rejects NULL, even for 0 byte
     return (const uint8_t *)(s.p ? s.p : "");
 }
 
+// GnuTLS uses the CPU's SHA instructions, and libsodium does not.
 void sha256(str bytes, uint8_t ret[SHA256_BYTES])
 {
-    crypto_hash_sha256(ret, bytes_of(bytes), bytes.n);
+    int rc = gnutls_hash_fast(GNUTLS_DIG_SHA256, bytes_of(bytes), bytes.n, ret);
+    if (rc < 0)
+        panic("SHA-256: %s", gnutls_strerror(rc));
 }
 
 void hmac_sha256(str key, str bytes, uint8_t ret[SHA256_BYTES])
