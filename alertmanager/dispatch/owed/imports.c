@@ -34,8 +34,8 @@ static void import_marks(struct group *g, const struct alert_restored *restored)
     const struct alert *a = &restored->alert;
     time_ns now = env_now(opt->env);
 
-    // An alert that has fired for less than this group's group_wait got its mark from another
-    // group. This group must not send "resolved" for an alert that it never paged.
+    // An alert that has fired for less than this group's group_wait probably got its mark from
+    // another group. This group must not send "resolved" for an alert that it never paged.
     if (sub_saturated(MIN(now, a->ends_at.t), a->starts_at.t) < g->route->group_wait)
         return;
     for (size_t i = 0; i < g->notify.integration_count; i++) {

@@ -46,6 +46,7 @@ struct world {
     size_t attempts_open, attempts_begun;
 
     struct buf keys; // receiver and group key of each notification
+    struct buf fallback_reasons;
     struct buf events;
 };
 
@@ -83,8 +84,10 @@ static inline struct notify_attempt *attempt_start(const struct integration *in,
     struct world *w = the_world;
     bool is_copy = in->destination & COPY_BITS;
     struct buf *told = is_copy ? &w->told_copies : &w->told;
-    if (!is_copy)
+    if (!is_copy) {
         buf_printf(&w->keys, "%.*s %.*s; ", STR(in->receiver), STR(m->group->group_key));
+        buf_put(&w->fallback_reasons, m->fallback_reason);
+    }
     bool may_fail = !w->failing || strchr(w->failing, (uint8_t)in->destination);
     size_t before = told->n;
     buf_printf(told, "%.1f:", dur_to_seconds(w->fake.now - w->epoch));
@@ -325,6 +328,7 @@ static inline void world_done(struct world *w)
     buf_done(&w->told);
     buf_done(&w->told_copies);
     buf_done(&w->keys);
+    buf_done(&w->fallback_reasons);
     buf_done(&w->events);
     fake_env_done(&w->fake);
 }

@@ -81,6 +81,50 @@ static void only_a_later_page_under_a_former_key_delivers_an_owed_page(UNUSED vo
     world_done(&w);
 }
 
+static void a_page_of_a_route_that_still_exists_delivers_no_other_routes_page(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, FIRST, 0);
+    put(&w, "n=1 a=1", 0, 100);
+    run_until(&w, 3);
+    edit(&w, ROUTES("{receiver: r, matchers: [a!=2]}, {receiver: r, matchers: [a=1]}"));
+    run_until(&w, 4);
+    const struct group *g = group_of_first_alert(&w);
+    const struct ledger_record *own =
+        ledger_open(&w.rig.ledger, g->notify.group_key, g->notify.integrations[0]);
+    const struct ledger_episode owed = {.hash = labels_xxh64(first_alert(&w)->labels),
+                                        .starts_at = w.epoch,
+                                        .at = w.epoch - 1,
+                                        .state = EPISODE_OWED};
+    assert_false(rerouted_has_delivered(g, own, &owed));
+    run_until(&w, 10);
+    check_told(&w, "2.0: 1; 3.0: 1; ");
+    world_done(&w);
+}
+
+// The second route's incident closes at second 6. Alert 1 is paged by the first route before or
+// after that, and an edit then removes the first route.
+static void a_group_keeps_its_own_key_if_that_was_notified_last(UNUSED void **state)
+{
+#define OWN_KEY    "r {}/{a!=\"2\"}:{}; "
+#define FORMER_KEY "r {}/{a=\"1\"}:{}; "
+    for (int starts = 1; starts <= 8; starts += 7) {
+        struct world w;
+        world_init_with(
+            &w, ROUTES("{receiver: r, matchers: [a=1]}, {receiver: r, matchers: [a!=2]}"), 0);
+        put(&w, "n=2", 0, 3);
+        run_until(&w, starts);
+        put(&w, "n=1 a=1", starts, 20);
+        run_until(&w, 12);
+        buf_clear(&w.keys);
+        edit(&w, EDITED);
+        run_until(&w, 30);
+        // Under its own key, the group sends a page and "resolved". The former key gets "resolved".
+        check_str(buf_str(&w.keys), starts == 1 ? S(OWN_KEY OWN_KEY FORMER_KEY) : S(FORMER_KEY));
+        world_done(&w);
+    }
+}
+
 static void a_corrected_url_gets_the_page_of_a_resolved_alert(UNUSED void **state)
 {
     struct world w;
@@ -155,6 +199,8 @@ int test_dispatch_former_keys(void)
         cmocka_unit_test(merged_routes_continue_the_incident_with_the_latest_alert),
         cmocka_unit_test(only_alerts_that_fire_in_other_groups_count_as_sent_elsewhere),
         cmocka_unit_test(only_a_later_page_under_a_former_key_delivers_an_owed_page),
+        cmocka_unit_test(a_page_of_a_route_that_still_exists_delivers_no_other_routes_page),
+        cmocka_unit_test(a_group_keeps_its_own_key_if_that_was_notified_last),
         cmocka_unit_test(a_corrected_url_gets_the_page_of_a_resolved_alert),
         cmocka_unit_test(a_peer_delivers_an_owed_page_unless_it_is_malformed),
         cmocka_unit_test(a_peer_that_leaves_shares_the_pages_owed_under_a_former_key),

@@ -83,6 +83,18 @@ static void is_told_as_over_when_it_may_have_been_told(void **state)
     world_done(&w);
 }
 
+static void a_mark_does_not_count_for_an_alert_that_ended_within_group_wait(UNUSED void **state)
+{
+    for (int fired_s = 1; fired_s <= 2; fired_s++) { // the group_wait is 2 s
+        struct world w;
+        world_init(&w);
+        restore_marked(&w, "1", (struct was){-10 - fired_s, -10, -10, 20}, SENT_FIRING);
+        run_until(&w, 200);
+        check_told(&w, fired_s == 1 ? "" : "0.0: -1; ");
+        world_done(&w);
+    }
+}
+
 static void is_told_again_when_its_end_may_have_been_told(void **state)
 {
     (void)state;
@@ -301,6 +313,7 @@ int test_dispatch_restored(void)
         cmocka_unit_test(is_not_told_past_its_promise),
         cmocka_unit_test(is_told_as_over_when_nobody_speaks_of_it),
         cmocka_unit_test(is_told_as_over_when_it_may_have_been_told),
+        cmocka_unit_test(a_mark_does_not_count_for_an_alert_that_ended_within_group_wait),
         cmocka_unit_test(is_told_again_when_its_end_may_have_been_told),
         cmocka_unit_test(is_notified_soon_after_its_sender_has_confirmed_it),
         cmocka_unit_test(a_resolution_waits_only_while_a_peer_cannot_be_asked),

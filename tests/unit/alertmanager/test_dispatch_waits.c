@@ -688,6 +688,45 @@ static void the_fallback_comes_once_whenever_the_grouping_is_edited(UNUSED void 
     }
 }
 
+// The page fails from second 30, and its route is muted from second 60 to second 180.
+static void the_wait_for_a_fallback_goes_on_during_a_time_interval(UNUSED void **state)
+{
+    struct world w;
+    begin(&w,
+          "route: {receiver: r, group_wait: 0s, group_interval: 10s,\n"
+          "  routes: [{mute_time_intervals: [pause]}]}\n"
+          "time_intervals: [{name: pause, time_intervals: [\n"
+          "  {times: [{start_time: '00:01', end_time: '00:03'}]}]}]\n" WITH_FALLBACKS("r"),
+          "r", 3000);
+    fire_at(&w, "n=1", 30);
+    run_until(&w, 400);
+    check_told(&w, "180.0: q 1; ");
+    end(&w);
+}
+
+// The fallback is paged at second 60. The edit changes both the matchers and group_by, so no group
+// continues the fallback's incident.
+static void the_incident_of_a_removed_route_stays_a_fallbacks_incident(UNUSED void **state)
+{
+    struct world w;
+    begin(&w,
+          "route: {receiver: r, " SLOW_TIMERS
+          ", routes: [{matchers: [n=1]}]}\n" WITH_FALLBACKS("r"),
+          "r", 65);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 200);
+    edit(&w, "route: {receiver: r, group_by: [n], " SLOW_TIMERS "}\n" WITH_FALLBACKS("r"));
+    run_until(&w, 210);
+    clear_told(&w);
+    buf_clear(&w.fallback_reasons);
+    resolve_at(&w, "n=1", 220);
+    run_until(&w, 400);
+    check_told(&w, "230.0: r -1; 240.0: r -1; 240.0: q -1; ");
+    check_str(buf_str(&w.fallback_reasons),
+              S("receiver r did not accept the notification within 1m"));
+    end(&w);
+}
+
 static void a_muted_route_to_the_same_receiver_delays_no_fallback(UNUSED void **state)
 {
     struct world w;
@@ -810,6 +849,8 @@ int test_dispatch_waits(void)
         cmocka_unit_test(a_fallback_has_its_own_fallback),
         cmocka_unit_test(a_resolution_that_is_posted_once_reaches_the_end_of_a_chain),
         cmocka_unit_test(the_fallback_comes_once_whenever_the_grouping_is_edited),
+        cmocka_unit_test(the_wait_for_a_fallback_goes_on_during_a_time_interval),
+        cmocka_unit_test(the_incident_of_a_removed_route_stays_a_fallbacks_incident),
         cmocka_unit_test(a_muted_route_to_the_same_receiver_delays_no_fallback),
         cmocka_unit_test(a_reminder_falls_back),
         cmocka_unit_test(a_page_that_is_accepted_cancels_what_the_fallback_is_owed),

@@ -64,11 +64,11 @@ static struct notify_recipients recipients_of(struct rig *r, unsigned set)
     return list;
 }
 
-// Five minutes later, the alert fires ('a') or resolves ('A'). A flush follows, and its mail
-// reaches all recipients except those in `deferred`.
-static void change_and_flush(struct rig *r, char change, unsigned deferred)
+// After the wait, the alert fires ('a') or resolves ('A'). A flush follows, and its mail reaches
+// all recipients except those in `deferred`.
+static void change_and_flush_after(struct rig *r, dur_ns wait, char change, unsigned deferred)
 {
-    fake_env_advance(&r->fake, DUR_MINUTES(5));
+    fake_env_advance(&r->fake, wait);
     bool is_resolved = change < 'a';
     size_t index = (size_t)(change - (is_resolved ? 'A' : 'a'));
     struct notify_alert *a = &r->posted[index];
@@ -84,6 +84,11 @@ static void change_and_flush(struct rig *r, char change, unsigned deferred)
     plan_arrange(&r->alerts);
     plan_delivered(&r->input, &r->plan, &r->alerts,
                    &(struct notify_result){.deferred = recipients_of(r, deferred)});
+}
+
+static void change_and_flush(struct rig *r, char change, unsigned deferred)
+{
+    change_and_flush_after(r, DUR_MINUTES(5), change, deferred);
 }
 
 // Returns what a catch-up lists: "aB" is a firing and b resolved.
@@ -154,6 +159,34 @@ static void recipients_with_different_times_alternate(void **state)
     assert_int_equal(catch_up_recipients(r), BOB);
 }
 
+static void a_peer_whose_clock_is_behind_lists_the_missed_resolution(void **state)
+{
+    struct rig *r = *state;
+    change_and_flush(r, 'a', 0);
+    change_and_flush(r, 'A', BOB);
+    r->input.record->episodes[0].at -= DUR_MS(500); // as that peer has merged the log entry
+    check_str(catch_up(r, 0), S("A"));
+}
+
+static void a_catch_up_does_not_repeat_a_resolution_from_just_before_the_deferral(void **state)
+{
+    struct rig *r = *state;
+    change_and_flush(r, 'a', 0);
+    change_and_flush(r, 'A', 0);
+    change_and_flush_after(r, DUR_MS(500), 'b', BOB);
+    check_str(catch_up(r, 0), S("b"));
+}
+
+static void a_deferred_catch_up_is_not_retried_once_a_peer_has_delivered_its_own(void **state)
+{
+    struct rig *r = *state;
+    change_and_flush(r, 'a', BOB);
+    check_str(catch_up(r, 0), S("a"));
+    deferrals_update(r->input.record, &r->plan, recipients_of(r, 0));   // the other peer's mail
+    deferrals_update(r->input.record, &r->plan, recipients_of(r, BOB)); // this peer's mail
+    assert_false(deferrals_exist(r->input.record));
+}
+
 static void a_muted_resolution_needs_send_resolved_when_muted(void **state)
 {
     struct rig *r = *state;
@@ -196,6 +229,9 @@ int test_deferrals(void)
         TEST(a_catch_up_lists_what_fires_and_what_has_closed_since),
         TEST(a_later_notification_serves_as_the_catch_up),
         TEST(recipients_with_different_times_alternate),
+        TEST(a_peer_whose_clock_is_behind_lists_the_missed_resolution),
+        TEST(a_catch_up_does_not_repeat_a_resolution_from_just_before_the_deferral),
+        TEST(a_deferred_catch_up_is_not_retried_once_a_peer_has_delivered_its_own),
         TEST(a_muted_resolution_needs_send_resolved_when_muted),
         TEST(without_send_resolved_a_closed_alert_is_listed_as_firing_for_an_hour),
         TEST(an_alert_that_is_kept_for_another_destination_is_not_listed),

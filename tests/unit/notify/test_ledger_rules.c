@@ -289,6 +289,36 @@ static void only_a_later_notification_without_the_alert_reopens_it(void **state)
     assert_int_equal(state_of(r, 'a'), EPISODE_OPEN);
 }
 
+static void only_a_peer_that_took_part_in_a_race_sends_the_correction(void **state)
+{
+    struct rig *r = *state;
+    for (int took_part = 0; took_part <= 1; took_part++) {
+        fake_env_advance(&r->fake, DUR_HOURS(1));
+        struct ledger_episode logged = sent_at(r, 'a', 1);
+        merge(r, r->record->destination, logged);
+        r->record->is_last_own = took_part;
+        logged.state = EPISODE_CLOSED;
+        logged.at += DUR_MS(500);
+        merge(r, r->record->destination, logged);
+        assert_int_equal(state_of(r, 'a'), took_part ? EPISODE_RESOLVING : EPISODE_CLOSED);
+    }
+}
+
+static void the_position_decides_between_destinations_with_the_same_tag(void **state)
+{
+    struct rig *r = *state;
+    const uint64_t first = r->record->destination, second = first | 1ULL << 32 | 1 << 16;
+    r->integration.destination = second;
+    r->integration.idx = 1;
+    struct ledger_record *other = open_record(r);
+    assert_int_equal(ledger_tag(first), ledger_tag(second));
+    assert_ptr_equal(merge(r, first, sent_at(r, 'a', 5)), r->record);
+
+    r->record->key.idx = 1; // an edit swaps the two integrations
+    other->key.idx = 0;
+    assert_ptr_equal(merge(r, second, sent_at(r, 'a', 1)), other);
+}
+
 static void a_log_entry_cannot_make_a_page_owed(void **state)
 {
     struct rig *r = *state;
@@ -349,6 +379,8 @@ int test_ledger_rules(void)
         TEST(a_failed_reminder_starts_the_wait_for_the_fallback),
         TEST(a_resolution_that_a_peers_max_alerts_has_cut_is_owed),
         TEST(only_a_later_notification_without_the_alert_reopens_it),
+        TEST(only_a_peer_that_took_part_in_a_race_sends_the_correction),
+        TEST(the_position_decides_between_destinations_with_the_same_tag),
         TEST(a_log_entry_cannot_make_a_page_owed),
         TEST(an_entry_for_a_former_token_counts_for_the_new_one),
         TEST(an_inserted_integration_does_not_take_the_entry_of_the_former_one),
