@@ -77,6 +77,7 @@ static const struct field FIELDS[] = {
     [28] = FIELD(AS_TEXT, comment, "comment"),
     [29] = FIELD(AS_COUNT, lost_count, "lost"),
     [30] = FIELD(AS_COUNT, changed_count, NULL),
+    [31] = FIELD(AS_TEXT, role, "role"),
 };
 
 #define each_field(f)                                                                              \

@@ -61,6 +61,7 @@ struct history_event {
 
     str outcome; // the result of an episode, attempt, silence or acknowledgement
     str cause;   // the reason for a muting, a gap or a notification
+    str role;    // of a notification's route: "direct", "escalation" or "fallback"; empty: unknown
     str id;      // a silence's or acknowledgement's ID, or an idempotency key
     str peer;
     time_ns starts_at, ends_at; // as the sender or the user gave them

@@ -315,6 +315,13 @@ static str integration_name(str kind, uint32_t idx, struct arena *mem)
     return arena_printf(mem, "%.*s[%u]", STR(kind), idx);
 }
 
+static str role_of(const struct notify_group *group)
+{
+    if (!group->is_escalation_or_fallback)
+        return S("direct");
+    return group->put_fallback_reason ? S("fallback") : S("escalation");
+}
+
 void am_history_attempt(struct am *am, const struct attempt_report *report)
 {
     const struct notify_result *result = report->result;
@@ -328,6 +335,7 @@ void am_history_attempt(struct am *am, const struct attempt_report *report)
         .time = env_now(am->env),
         .labels = shared_labels(report->alerts, mem),
         .cause = notify_reason_str(report->reason),
+        .role = role_of(report->group),
         .id = report->key,
         .peer = am->history->peer,
         .receiver = report->group->receiver,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The check always-true: a condition that returns its series whether or not it holds. An alert
 // fires for each series of its result, also for one with the value 0.
+#include "base/model/name_words.h"
 #include "base/text/metricsql/words.h"
-#include "rules/lint/name_words.h"
 #include "rules/lint/subject.h"
 
 #define IGNORING_VALUES "count group absent count_over_time present_over_time absent_over_time"

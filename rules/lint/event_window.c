@@ -4,8 +4,8 @@
 //
 // `increase(errors_total[5m]) > 0` with `for: 15m` is the usual way to alert on errors that go on.
 // The check therefore reports only metrics of events that matter even if they happen once.
+#include "base/model/name_words.h"
 #include "base/text/metricsql/node.h"
-#include "rules/lint/name_words.h"
 #include "rules/lint/subject.h"
 
 #define START_TIMES "start_time boot_time"

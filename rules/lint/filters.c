@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The checks of a selector's filters: pattern-as-text and conflicting-filters.
+#include "base/model/name_words.h"
 #include "base/text/metricsql/metricsql.h"
-#include "rules/lint/name_words.h"
 #include "rules/lint/subject.h"
 
 #define FILTERS_MAX 32  // the most filters of one selector that are compared with each other

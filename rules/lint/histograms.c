@@ -3,9 +3,9 @@
 //
 // Native histograms need no `le`, and look like any other metric. The check therefore needs a name
 // that shows a classic histogram.
+#include "base/model/name_words.h"
 #include "base/text/metricsql/metricsql.h"
 #include "base/text/metricsql/node.h"
-#include "rules/lint/name_words.h"
 #include "rules/lint/subject.h"
 
 #define CALLS_MAX 16 // the most calls that are checked per rule

@@ -3,10 +3,10 @@
 //
 // Current series are found with a query. The last week is looked up in the index, which reads no
 // samples.
+#include "base/model/name_words.h"
 #include "base/text/metricsql/node.h"
 #include "base/text/unicode.h"
 #include "rules/lint/lint_live_internal.h"
-#include "rules/lint/name_words.h"
 
 #define INSTANT_LOOKBACK DUR_MINUTES(5)
 #define VALUES_SHOWN_MAX 5

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The checks of LogsQL: never-true, always-fires and cut-time-range.
-#include "rules/lint/name_words.h"
+#include "base/model/name_words.h"
 #include "rules/lint/subject.h"
 
 static struct lint_span span_of(const struct subject *s, str part)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/lint/ratio.h"
 
+#include "base/model/name_words.h"
 #include "base/text/metricsql/node.h"
 #include "base/text/metricsql/words.h"
 #include "rules/lint/flow.h"
-#include "rules/lint/name_words.h"
 
 // A metric with a word of `part`, divided by one with a word of `whole`.
 static const struct {

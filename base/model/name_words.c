@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/lint/name_words.h"
+#include "base/model/name_words.h"
 
 bool name_has_word(str name, const char *stems)
 {
