@@ -77,6 +77,11 @@ class Lint(FlagCase):
         sent = self.first_query("-remoteRead.disablePathAppend", "-datasource.disableStepParam")
         self.assertEqual((sent.path, sent.query.get("step")), ("/", None))
 
+    def test_warnings_fail_on_request(self):
+        rules = [{"alert": "A", "expr": 'up{job="a.*"} == 0'}]
+        self.assertIn("1 warning", self.lint(rules=rules, code=0))
+        self.lint("-failOnWarnings", rules=rules)
+
     def test_default_tenants(self):
         self.assertRegex(self.first_query("-clusterMode", "-defaultTenant.prometheus=7").path, "^/select/7/")
         self.lint("-clusterMode", "-defaultTenant.graphite=7", type="graphite", code=0)

@@ -8,7 +8,7 @@ static const char ABOUT[] =
     "\n"
     "Finds rules that load, but cannot work as intended. With -datasource.url it also checks\n"
     "them against the data. The comment \"# lint disable CHECK\" turns a check off for a rule.\n"
-    "Exit status: 0 without errors, also with warnings; 1 with errors; 2 if it cannot run.";
+    "Exit status: 1 with errors, or with warnings under -failOnWarnings; 2 if it cannot run.";
 
 // The flags shared with vmalert. A name that ends in a dot matches all flags with that prefix.
 static const char *const SHARED[] = {
@@ -64,6 +64,10 @@ static struct flags *lint_flags(struct lint_options *opt, struct given *given,
          .type = FLAG_STRS,
          .to = &given->disable,
          .help = "Name of a check that is not run; repeatable"},
+        {.name = "failOnWarnings",
+         .type = FLAG_BOOL,
+         .to = &opt->fails_on_warnings,
+         .help = "Exit with 1 on warnings too"},
         {.name = "format",
          .type = FLAG_ENUM,
          .to = &given->format,

@@ -10,7 +10,7 @@ struct lint_options {
     struct flag_strs sources;       // files, patterns, directories and URLs
     bool is_disabled[LINT_CHECK_COUNT];
     struct buf notes; // lines for standard error, in the arena of lint_options_parse
-    bool wants_json, wants_help;
+    bool wants_json, wants_help, fails_on_warnings;
     uint32_t concurrency;
 };
 

@@ -295,5 +295,6 @@ bool lint_run_finish(struct lint_run *run, bool has_colours, struct buf *out)
         lint_report_put_json(&run->report, out);
     else
         lint_report_put_text(&run->report, has_colours, out);
-    return run->report.by_severity[DIAGNOSTIC_ERROR] > 0;
+    return run->report.by_severity[DIAGNOSTIC_ERROR] > 0 ||
+           (run->opt->fails_on_warnings && run->report.by_severity[DIAGNOSTIC_WARNING] > 0);
 }

@@ -22,6 +22,6 @@ void lint_run_free(struct lint_run *run); // accepts NULL
 void lint_run_start_live(struct lint_run *run, void (*on_progress)(void *owner, double share),
                          void (*on_done)(void *owner), void *owner);
 
-// Writes the report, and returns whether it has errors. Live checks that are still running are
+// Writes the report, and returns whether the command fails. Live checks that are still running are
 // cancelled, and the report gets an error for that.
 bool lint_run_finish(struct lint_run *run, bool has_colours, struct buf *out);

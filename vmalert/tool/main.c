@@ -324,13 +324,13 @@ static int run_lint(struct program *p, struct lint_options *options, struct err 
     if (options->vmalert.datasource_url.n)
         run_live_checks(p, run);
     defer(buf_done) struct buf report = {0};
-    bool has_errors = lint_run_finish(run, console_has_colours(STDOUT_FILENO), &report);
+    bool has_failed = lint_run_finish(run, console_has_colours(STDOUT_FILENO), &report);
     lint_run_free(run);
     if (fwrite(report.p, 1, report.n, stdout) != report.n || fflush(stdout) != 0) {
         err_set(err, ERR_IO, "cannot write the report to standard output");
         return EXIT_USAGE;
     }
-    return caught_signal ? EXIT_SIGNAL + caught_signal : has_errors;
+    return caught_signal ? EXIT_SIGNAL + caught_signal : has_failed;
 }
 
 static int lint_main(int argc, char **argv)
