@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // name_words.h: finds words in the names of metrics, labels and alerts, which is the only offline
-// evidence of what a metric measures. Private to rules/lint.
+// evidence of what a metric measures.
 #pragma once
 #include "base/core/str.h"
 

@@ -15,8 +15,8 @@ stringData:
       - {matchers: [severity="none"], receiver: none} # helper alerts, such as InfoInhibitor
       # Either receiver may be the one that fails.
       - {matchers: [alertname=~"AlertmanagerReceiverFails|TocsinFileUnusable"], receiver: chat, continue: true}
-      - {matchers: [severity=~"warning|info"], receiver: chat}
-      - {receiver: pager}
+      - {matchers: [alertname=~"AlertmanagerReceiverFails|TocsinFileUnusable"], receiver: pager}
+      - {matchers: [severity=~"warning|info"], receiver: chat, continue: true} # the teams' routes may follow
     receivers:
     - name: pager
       webhook_configs: [{url_file: /etc/vm/secrets/receivers/pager}]

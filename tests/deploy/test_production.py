@@ -119,6 +119,21 @@ class Production(unittest.TestCase):
             firing("Throttled", "info", "c", inhibited=True), firing("Watchdog", "none", "", notified=["heartbeat"])]}]}))
         self.shell("amtool check-config --fail-on-warnings alertmanager.yml; amtool config test test.yml")
 
+    def test_a_teams_file_gets_its_warnings(self):
+        self.world.write("alertmanager.yml", "include: [db.yml]\n" + (FILES / "systemd/alertmanager/alertmanager.yml").read_text())
+        self.world.write("db.yml", """
+routes: [{matchers: [team="db"], receiver: db-pager, routes: [{matchers: [severity="warning"], receiver: db-chat}]}]
+receivers: [{name: db-pager, webhook_configs: [url_file: f]}, {name: db-chat, webhook_configs: [url_file: f]}]""")
+        self.shell("amtool check-config --fail-on-warnings alertmanager.yml")
+        for labels, receivers in (("team=db severity=warning", "chat,db-chat"), ("team=db severity=critical", "db-pager"),
+                                  ("team=web severity=warning", "chat"), ("team=web severity=critical", "pager")):
+            self.shell(f"amtool config routes test --config.file=alertmanager.yml --verify.receivers={receivers} {labels}")
+
+    def test_the_shipped_rules_have_no_warning(self):
+        for rules in (ROOT / "docker/monitoring/alerts.yml", ROOT / "vmalert/install/etc/vmalert/first.yml",
+                      FILES / "systemd/vmalert/first.yml", FILES / "victoriametrics-operator.yaml"):
+            self.shell(f"vmalert-tool lint -failOnWarnings {rules}")
+
     def test_systemd(self):
         def arguments(program):
             unit = (ROOT / f"{program}/install/lib/systemd/system/{program}.service").read_text()

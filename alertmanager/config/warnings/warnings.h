@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // warnings.h: finds the mistakes in a valid configuration that lose notifications.
 //
-// A warning can fail a user's CI, so no release adds one: a new finding belongs to a check of the
-// level "info". docs/reference/config-warnings.md describes the checks.
+// A warning can fail a user's CI, so a new kind of finding belongs to a check of the level "info".
+// docs/reference/config-warnings.md describes the checks.
 //
 // Time is about linear in the size of the configuration, and WARNING_STEPS_MAX bounds it where it
 // is not. A check that reaches one of the limits adds a finding of level "info" that says so.

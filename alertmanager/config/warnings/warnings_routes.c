@@ -46,6 +46,11 @@ struct bucket {
     VEC_MEMBERS(const struct route *);
 };
 
+struct earlier_routes { // an index for each level from a route up to the root
+    struct map index;
+    const struct earlier_routes *above;
+};
+
 static uint64_t label_key(const struct term *term)
 {
     return xxh64(term->matcher->name);
@@ -113,29 +118,41 @@ static void search_bucket(struct tree *t, const struct map *index, uint64_t key,
     }
 }
 
-// Returns the first indexed route that matches all alerts of `c`, or NULL.
-static const struct route *find_cover(struct tree *t, const struct map *index,
-                                      const struct condition *c)
+// Sets *first to an indexed route that matches all alerts of `c`, if that is an earlier one.
+static void search_index(struct tree *t, const struct map *index, const struct condition *c,
+                         const struct route **first)
 {
     struct steps *steps = &t->w->steps[WARNING_SHADOWED_ROUTE];
-    const struct route *first = NULL;
-    search_bucket(t, index, KEY_OTHER, c, &first);
+    search_bucket(t, index, KEY_OTHER, c, first);
     for (const struct condition *part = c; part; part = part->rest) {
         const struct term *term = part->term;
         str text = part->is_listed ? part->values.items[0] : term->pattern;
         if (!steps_take(steps, 10 + (term->matcher->name.n + text.n) / 16))
             break;
         if (part->is_listed)
-            search_bucket(t, index, label_key(term), c, &first);
+            search_bucket(t, index, label_key(term), c, first);
         if (part->is_listed || term->kind == TERM_PATTERN)
-            search_bucket(t, index, text_key(term, text), c, &first);
+            search_bucket(t, index, text_key(term, text), c, first);
+    }
+}
+
+// Returns the first route that takes all alerts of `c`, or NULL. It may be a sibling of an
+// ancestor: a route for all warnings also empties the route for warnings below a later team's
+// route.
+static const struct route *find_cover(struct tree *t, const struct earlier_routes *earlier,
+                                      const struct condition *c)
+{
+    const struct route *first = NULL;
+    for (; earlier; earlier = earlier->above) {
+        if (earlier->index.count > 0)
+            search_index(t, &earlier->index, c, &first);
     }
     return first;
 }
 
 // Several routes can shadow one together, each for some values of a label. Returns the last of
 // them, or NULL.
-static const struct route *find_joint_cover(struct tree *t, const struct map *index,
+static const struct route *find_joint_cover(struct tree *t, const struct earlier_routes *earlier,
                                             const struct condition *c)
 {
     struct steps *steps = &t->w->steps[WARNING_SHADOWED_ROUTE];
@@ -145,7 +162,7 @@ static const struct route *find_joint_cover(struct tree *t, const struct map *in
         const struct route *last = NULL, *cover = NULL;
         for (size_t i = 0; i < part->values.count && (i == 0 || cover); i++) {
             struct condition one = {c, part->term, true, {&part->values.items[i], 1}};
-            cover = find_cover(t, index, &one);
+            cover = find_cover(t, earlier, &one);
             last = cover && (!last || cover->index > last->index) ? cover : last;
         }
         if (cover)
@@ -169,14 +186,14 @@ static str shadow_advice(const struct tree *t, const struct route *r, const stru
              "to notify both");
 }
 
-static bool warn_if_shadowed(struct tree *t, const struct map *index, const struct route *r,
-                             const struct condition *c)
+static bool warn_if_shadowed(struct tree *t, const struct earlier_routes *earlier,
+                             const struct route *r, const struct condition *c)
 {
     struct warner *w = t->w;
-    if (index->count == 0 || !warner_wants(w, WARNING_SHADOWED_ROUTE))
+    if ((earlier->index.count == 0 && !earlier->above) || !warner_wants(w, WARNING_SHADOWED_ROUTE))
         return false;
-    const struct route *single = find_cover(t, index, c),
-                       *cover = single ? single : find_joint_cover(t, index, c);
+    const struct route *single = find_cover(t, earlier, c),
+                       *cover = single ? single : find_joint_cover(t, earlier, c);
     if (!cover)
         return false;
     struct buf message = {.mem = &w->mem};
@@ -385,9 +402,10 @@ static void warn_if_unmuted_escalation(struct tree *t, const struct route *r,
 
 // `c` holds for the alerts that match `r` and its ancestors. A route that no alert reaches gets one
 // warning, and the routes below it get none.
-static void visit(struct tree *t, const struct route *r, const struct condition *c)
+static void visit(struct tree *t, const struct route *r, const struct condition *c,
+                  const struct earlier_routes *above)
 {
-    defer(map_done) struct map index = {0};
+    struct earlier_routes earlier = {.above = above};
     warn_if_lone_escalation(t, r, c);
     warn_if_early_escalation(t, r, c);
     warn_if_unmuted_escalation(t, r, c);
@@ -401,15 +419,16 @@ static void visit(struct tree *t, const struct route *r, const struct condition 
                           &t->w->steps[WARNING_IMPOSSIBLE_MATCHERS], &t->scratch);
         if (condition_is_impossible(its)) {
             warner_add_impossible(t->w, WARNING_IMPOSSIBLE_MATCHERS, its, "this route", child);
-        } else if (!warn_if_shadowed(t, &index, child, its)) {
+        } else if (!warn_if_shadowed(t, &earlier, child, its)) {
             warn_of_matchers(t->w, WARNING_MISTYPED_MATCHER, t->facts[child->index].terms, child);
             warn_of_layout(t->w, child, i + 1 < r->written_count ? r->children[i + 1] : NULL);
-            visit(t, child, its);
+            visit(t, child, its, earlier.index.count ? &earlier : above);
             if (!child->is_continue)
-                index_add(t, &index, child);
+                index_add(t, &earlier.index, child);
         }
         arena_rewind(&t->scratch, mark);
     }
+    map_done(&earlier.index);
 }
 
 void warn_of_routes(struct warner *w)
@@ -418,6 +437,6 @@ void warn_of_routes(struct warner *w)
                      .facts = arena_array(&w->mem, struct route_facts, w->config->route_count)};
     arena_alloc(&t.scratch, 1); // keeps the first block, which each rewind would free otherwise
     collect_facts(&t, w->config->route, 0);
-    visit(&t, w->config->route, NULL);
+    visit(&t, w->config->route, NULL, NULL);
     arena_done(&t.scratch);
 }
