@@ -12,7 +12,8 @@
 // Files: amtool.c, commands*.[ch] (the tables), config_file.c, args.[ch] (arguments to matchers,
 // labels, times), client.[ch] and client_open.c (requests), model.[ch] (the API's objects),
 // output*.[ch], cells.[ch], table.[ch] and route_tree.[ch] (what is printed), and the commands:
-// cmd_*.c. routing/ has the work of `config test` and `config diff`.
+// cmd_*.c. routing/ has the work of `config test` and `config diff`, and reach/ has the work of
+// `config routes rules`.
 #pragma once
 #include "alertmanager/wiring/options.h"
 #include "base/core/arena.h"
@@ -114,6 +115,7 @@ struct amtool {
     struct {
         str config_file, expected;
         bool with_tree;
+        struct flag_strs labels, series_labels;
     } routes;
     struct {
         str old_file, old_overlay_file, fail_on;
@@ -138,10 +140,10 @@ void amtool_flush(struct amtool *t); // writes and clears `out` and `notes`
 typedef bool amtool_command_fn(struct amtool *t, struct err *err);
 amtool_command_fn cmd_ack_add, cmd_ack_query, cmd_ack_undo, cmd_alert_add, cmd_alert_query,
     cmd_check_access, cmd_check_config, cmd_cluster_show, cmd_config_diff, cmd_config_show,
-    cmd_config_test, cmd_history_query, cmd_history_summary, cmd_receivers_test, cmd_routes_show,
-    cmd_routes_test, cmd_silence_add, cmd_silence_expire, cmd_silence_import, cmd_silence_query,
-    cmd_silence_update, cmd_shadow, cmd_template_preview, cmd_template_render, cmd_template_show,
-    cmd_why;
+    cmd_config_test, cmd_history_query, cmd_history_summary, cmd_receivers_test, cmd_routes_rules,
+    cmd_routes_show, cmd_routes_test, cmd_silence_add, cmd_silence_expire, cmd_silence_import,
+    cmd_silence_query, cmd_silence_update, cmd_shadow, cmd_template_preview, cmd_template_render,
+    cmd_template_show, cmd_why;
 
 // Returns the parameters with which `alert query` selects alerts, from `alerts` and `args`.
 struct url_params cmd_alert_params(struct amtool *t);

@@ -188,6 +188,22 @@ static struct flags_command config_command(struct amtool *t, struct arena *mem)
                  "Fail unless these are the receivers, comma separated."),
                F("tree", FLAG_BOOL, routes.with_tree, NULL, "Draw the routes that match.")),
          ARGS("labels", "Labels of the alert: name=value.")},
+        {.name = "rules",
+         .help = "Show whom each alerting rule reaches. Fail if a rule reaches nobody, or has a "
+                 "label that is nearly one that the routes know.",
+         FLAGS(
+             F("label", FLAG_STRS, routes.labels, NULL,
+               "NAME=VALUE of a label that the sender adds to every alert, as with vmalert's "
+               "-external.label; repeatable."),
+             F("series-label", FLAG_STRS, routes.series_labels, NULL,
+               "Name of a label that the series bring along and the routes rely on, such as "
+               "namespace; repeatable."),
+             F("disable", FLAG_STRS, check.disabled, NULL,
+               "Check to leave out: reaches-nobody, misspelt-label or unknown-alert; repeatable."),
+             F("fail-on-warnings", FLAG_BOOL, check.fails_on_warnings, NULL,
+               "Exit with 1 if there is a warning.")),
+         ARG_WITH("rule-files", "Files with alerting rules.", .is_required = true,
+                  .is_repeated = true)},
     };
     const struct flags_command list[] = {
         {.name = "show",
@@ -378,6 +394,7 @@ struct amtool_command amtool_command_find(const struct flags_chosen *chosen)
         {"config", "test", 2, {cmd_config_test, false, STYLE_REPORT}},
         {"config", "diff", 2, {cmd_config_diff, true, STYLE_TEXT}},
         {"config", "show", 3, {cmd_routes_show, false, STYLE_TEXT}},
+        {"config", "rules", 3, {cmd_routes_rules, false, STYLE_TABLE}},
         {"config", "test", 3, {cmd_routes_test, false, STYLE_REPORT}},
         {"receivers", "test", 2, {cmd_receivers_test, true, STYLE_TABLE}},
         {"shadow", "shadow", 1, {cmd_shadow, true, STYLE_TABLE}},

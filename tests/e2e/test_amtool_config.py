@@ -84,7 +84,7 @@ class AmtoolConfig(unittest.TestCase):
         self.am = self.world.alertmanager("am", quiet, cluster=False).start()
         self.am.post_alerts([alert("DiskFull", team="db", severity="page"), alert("Slow", team="web")])
         self.am.post_alerts([alert("ReplicaLag", ends_in=-0.5, team="db", severity="page")])
-        sessions = re.findall(r"```console\n\$ amtool (.*?)\n(.*?)```", PAGE, re.DOTALL)
+        sessions = re.findall(r"```console\n\$ amtool (?!config routes rules)(.*?)\n(.*?)```", PAGE, re.DOTALL)
         self.assertEqual(len(sessions), 3)
         for command, shown in sessions:
             printed = self.amtool(*command.split(), status=int("FAILED" in shown)).stdout

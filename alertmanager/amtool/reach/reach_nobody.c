@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+// The check `reaches-nobody`: a rule whose alerts are lost, and no route shows that intention.
+#include "alertmanager/amtool/reach/reach_internal.h"
+#include "base/text/unicode.h"
+
+#define SERIES_LABELS_MAX 5 // the most labels that a note proposes
+
+// Falling back to a parent or to a catch-all route is not on purpose.
+static bool drops_on_purpose(const struct route *route)
+{
+    return !route->primary && route->parent && route->matchers.count > 0 &&
+           route->written_count == 0 &&
+           (route->receiver != route->parent->receiver ||
+            config_key_node(route->node, "receiver") != route->node);
+}
+
+// A source that tests only the severity is not enough: it would excuse every critical alert.
+static bool is_inhibitor(struct reach *r, const struct reach_alert *alert)
+{
+    for (size_t i = 0; i < r->inhibitions.count; i++) {
+        const struct reach_tests *source = &r->inhibitions.items[i].source;
+        bool is_specific = false;
+        for (size_t k = 0; k < source->terms.count; k++) {
+            const struct matcher *m = source->terms.items[k].matcher;
+            is_specific |=
+                (m->op == MATCH_EQ || m->op == MATCH_RE) && !str_eq(m->name, S("severity"));
+        }
+        if (is_specific && reach_test(r, source, alert->values) == VERDICT_YES)
+            return true;
+    }
+    return false;
+}
+
+static bool may_notify(const struct reach_alert *alert)
+{
+    for (size_t i = 0; i < alert->ends.count; i++) {
+        if (!alert->ends.items[i].is_copy && route_can_notify(alert->ends.items[i].route))
+            return true;
+    }
+    return false;
+}
+
+enum reach_outcome reach_outcome_of(struct reach *r, const struct reach_alert *alert)
+{
+    // An alert that ends only at copy routes is not lost, since a site may route all alerts so.
+    if (may_notify(alert) || (!alert->last && r->result.copies.count > 0))
+        return OUTCOME_NOTIFIED;
+    for (size_t i = 0; i < alert->ends.count; i++) {
+        if (drops_on_purpose(alert->ends.items[i].route))
+            return OUTCOME_DROPPED;
+    }
+    return is_inhibitor(r, alert) ? OUTCOME_INHIBITOR : OUTCOME_NOBODY;
+}
+
+static bool tests_name(const struct reach_route *at, const struct reach_name *name)
+{
+    for (size_t i = 0; i < at->tests.terms.count; i++) {
+        if (at->tests.names[i] == name)
+            return true;
+    }
+    return false;
+}
+
+// Returns the rule's labels that have decided where it ends, as a list of matchers.
+static str deciding_labels(struct reach *r, const struct reach_rule *rule,
+                           const struct reach_route *last)
+{
+    struct buf text = {.mem = &r->scratch};
+    for (size_t i = 0; i < rule->labels.count; i++) {
+        struct yaml_str_pair label = rule->labels.items[i];
+        const struct reach_name *name = reach_find_name(r, label.key);
+        if (!name || str_eq(label.key, S("alertname")) ||
+            reach_value_of(label.value).kind != VALUE_KNOWN)
+            continue;
+        bool decides = name->is_tested_first || tests_name(last, name);
+        for (size_t k = 0; !decides && k < last->route->written_count; k++)
+            decides = tests_name(&last->children[k], name);
+        if (decides)
+            buf_printf(&text, "%s%s", text.n ? ", " : "",
+                       reach_pair(&r->scratch, label.key, label.value).p);
+    }
+    return buf_str(&text);
+}
+
+static void note_series_labels(struct reach *r, struct reach_finding *f, struct reach_value *values)
+{
+    struct buf flags = {.mem = &r->scratch};
+    for (size_t i = 0, count = 0; i < r->names.count && count < SERIES_LABELS_MAX; i++) {
+        struct reach_value assumed = values[i];
+        if (!assumed.is_assumed || r->steps.left == 0)
+            continue;
+        values[i] = (struct reach_value){.kind = VALUE_ANY};
+        struct reach_alert other = reach_walk(r, values);
+        values[i] = assumed;
+        if (may_notify(&other))
+            buf_printf(&flags, "%s--series-label=%.*s", count++ ? " or " : "",
+                       STR(r->names.items[i]->text));
+    }
+    if (flags.n)
+        vec_push_in(&f->notes, r->mem,
+                    arena_printf(r->mem,
+                                 "if the series have a label that the routes need, pass %.*s",
+                                 STR(buf_str(&flags))));
+}
+
+void reach_report_nobody(struct reach *r, const struct reach_rule *rule, struct reach_alert alert)
+{
+    const struct reach_route *last = alert.last ? alert.last : &r->root.children[0];
+    str labels = deciding_labels(r, rule, last);
+    str key = arena_printf(&r->scratch, "%u %.*s", last->route->index, STR(labels));
+    struct reach_finding *f = reach_report(r, REACH_NOBODY, key, rule);
+    if (f->node)
+        return;
+    f->node = last->route->node;
+    f->message = arena_printf(r->mem, "nobody is notified about alerts%s%.*s",
+                              labels.n ? " with " : "", STR(labels));
+    struct buf note = {.mem = r->mem};
+    buf_put(&note, S("they end at "));
+    route_report_put(&note, last->route);
+    vec_push_in(&f->notes, r->mem, buf_str(&note));
+    note_series_labels(r, f, alert.values);
+    str matchers = labels.n ? labels : reach_pair(&r->scratch, S("alertname"), rule->conf->name);
+    struct buf advice = {.mem = r->mem};
+    buf_printf(&advice,
+               "if that is intended, add a last child to that route: {matchers: [%.*s], receiver: ",
+               STR(matchers));
+    buf_put_quoted(&advice, last->route->receiver->name);
+    buf_put_c(&advice, '}');
+    f->advice = buf_str(&advice);
+}
