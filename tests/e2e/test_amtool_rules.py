@@ -9,6 +9,8 @@ import subprocess
 import tempfile
 import unittest
 
+from harness import World
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BIN = pathlib.Path(os.environ["TOCSIN_BIN"]).resolve()
 HOOK = [{"url": "http://127.0.0.1:1/"}]  # Nothing is sent.
@@ -91,6 +93,24 @@ class Rules(unittest.TestCase):
             self.assertIn(text, done.stderr)
         self.assertEqual(self.command("--disable=reaches-nobody").returncode, 0)
         self.assertRegex(self.command("-o", "extended").stdout, r'\nC +r.yml +nobody +team="web" +\{\}/\{team="web"\}\n')
+
+    def test_the_overlay_adds_escalations(self):
+        self.write([route("db", "team=db")], [rule("Page", team="db", severity="page"), rule("Info", team="db"),
+                                              rule("Open", team="db", severity="{{ 1 }}")])
+        escalation = {"for": ["db"], "matchers": ["severity=page"], "receiver": "log", "after": "15m"}
+        (self.dir / "overlay.yml").write_text(json.dumps({"escalations": [escalation]}))
+        self.assertEqual(self.table("--config.overlay-file=overlay.yml"), {
+            "Page": "db, log (escalation)", "Info": "db", "Open": "db; depending on severity: log (escalation)"})
+
+    def test_the_configuration_may_come_from_a_server(self):
+        self.write([route("pager", "team=db"), route("null", "alertname=Gone"), route("null", "team=test")],
+                   [rule("A", team="db"), rule("B", team="test"), rule("C")])
+        with World() as world:
+            am = world.alertmanager("am", (self.dir / "am.yml").read_text(), cluster=False).start()
+            done = self.run_program("config", "routes", "rules", f"--alertmanager.url=http://{am.address}", "r.yml")
+        self.assertEqual(done.stdout, self.command().stdout)
+        self.assertIn("nobody (on purpose)", done.stdout)
+        self.assertRegex(done.stderr, r"<server>:\d+: warning: no rule is named")
 
     def test_a_site_may_have_only_copy_routes(self):
         self.write([LOG], [rule("A")])
