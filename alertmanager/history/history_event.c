@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/history/history_event.h"
 
+#include "base/model/name_words.h"
 #include "base/model/severity.h"
 #include "base/text/codec/pb_writer.h"
+#include "notify/notify.h"
 #include "notify/truncate.h"
 
 #define KIND_FIELD      1
@@ -29,6 +31,12 @@ bool history_kind_parse(str name, enum history_kind *ret)
         }
     }
     return false;
+}
+
+bool history_event_is_heartbeat(const struct history_event *e)
+{
+    return e->kind == HISTORY_DELIVERED && str_eq(e->cause, notify_reason_str(NOTIFY_REPEAT)) &&
+           name_has_word(history_labels_value(e->labels, S("alertname")), HEARTBEAT_WORDS);
 }
 
 // ---- fields ------------------------------------------------------------------------------------

@@ -96,6 +96,10 @@ static inline int history_position_cmp(struct history_position a, struct history
     return (int)a.kind - (int)b.kind;
 }
 
+// Returns whether the event is a delivered repeat for an alert with a name such as Watchdog. A real
+// alert may have such a name too, so its first notification and its failures are no heartbeats.
+bool history_event_is_heartbeat(const struct history_event *e);
+
 void history_event_encode(const struct history_event *e, struct buf *out);
 // Sets the members that the record has; texts point into the record. Returns false if it is
 // malformed.
