@@ -125,7 +125,7 @@ struct amtool {
         bool needs_comment, is_quiet;
     } ack;
     struct {
-        str from, to, receiver;
+        str from, to, receiver, csv;
         struct flag_strs kinds;
         uint64_t limit, top;
     } history;

@@ -7,12 +7,13 @@
 #include "base/core/controls.h"
 
 #define RANGE_DEFAULT DUR_DAYS(1)
-#define FIXED_PARAMS  7 // from, to, receiver, the kind "gap", limit, cursor, places
+#define FIXED_PARAMS  7              // from, to, receiver, the kind "gap", limit, cursor, places
+#define OFFSETS_SPAN  DUR_DAYS(3660) // the longest range for which changes of the clocks are sent
 
 struct history_request {
     struct client client;
     struct url_params query;
-    time_ns from;
+    time_ns from, to;
 };
 
 // ---- the request -------------------------------------------------------------------------------
@@ -108,6 +109,7 @@ static bool history_request_open(struct history_request *q, struct amtool *t, st
     if (q->from >= to)
         return err_set(err, ERR_INVALID, "--from must be before %s",
                        t->history.to.n ? "--to" : "now");
+    q->to = MIN(to, now);
     args_add_param(&q->query, "from", time_text(q->from, &t->mem));
     if (t->history.to.n)
         args_add_param(&q->query, "to", time_text(to, &t->mem));
@@ -202,18 +204,79 @@ bool cmd_history_query(struct amtool *t, struct err *err)
     return true;
 }
 
+static void put_offset_name(struct buf *out, int32_t east_s)
+{
+    int minutes = abs(east_s) / 60;
+    buf_printf(out, "UTC%c%02d:%02d", east_s < 0 ? '-' : '+', minutes / 60, minutes % 60);
+}
+
+// Sends the local time zone as its offsets from UTC, since it may have no name that the server
+// knows. Returns the offsets in words.
+static str add_offsets(struct history_request *q)
+{
+    struct amtool *t = q->client.t;
+    struct buf param = {.mem = &t->mem}, words = {.mem = &t->mem};
+    time_ns at = MAX(q->from, sub_saturated(q->to, OFFSETS_SPAN));
+    at = MAX(at, 0) / DUR_SECONDS(1) * DUR_SECONDS(1);
+    int32_t east_s = env_utc_offset_s(t->env, at);
+    buf_printf(&param, "%d", east_s);
+    put_offset_name(&words, east_s);
+    while (at < q->to) {
+        dur_ns step = DUR_SECONDS(1 << 18); // three days; it is halved to find a change
+        while (step > DUR_SECONDS(1) && env_utc_offset_s(t->env, at + step) != east_s)
+            step /= 2;
+        at += step;
+        if (at >= q->to || env_utc_offset_s(t->env, at) == east_s)
+            continue;
+        east_s = env_utc_offset_s(t->env, at);
+        buf_printf(&param, ",%d@%lld", east_s, (long long)(at / DUR_SECONDS(1)));
+        buf_put(&words, S(", then "));
+        put_offset_name(&words, east_s);
+    }
+    args_add_param(&q->query, "utcOffsets", buf_str(&param));
+    return buf_str(&words);
+}
+
+static void warn_of_summary(struct amtool *t, time_ns from, const json *summary)
+{
+    const json *status = member(summary, "status");
+    struct gotime start = gotime_from_ns(from), pruned = model_time(member(status, "prunedUntil"));
+    struct gotime oldest = model_time(member(summary, "oldestEventAt"));
+    cmd_history_warn(t, from, json_number(member(summary, "gaps")), status);
+    // The history may be younger than the range, or may have had a shorter retention.
+    if (gotime_cmp(&start, &oldest) < 0 && gotime_cmp(&start, &pruned) >= 0) {
+        buf_put(&t->notes, S("Warning: the range begins before the history's oldest event, of "));
+        buf_put_gotime(&t->notes, &oldest, t->date_format);
+        buf_put(&t->notes, S(".\n"));
+    }
+    if (json_bool(member(summary, "truncated")))
+        buf_put(&t->notes,
+                S("Warning: this range has too many names or pages to count exactly.\n"));
+}
+
 bool cmd_history_summary(struct amtool *t, struct err *err)
 {
     struct history_request q;
     if (!history_request_open(&q, t, err))
         return false;
+    str zone = add_offsets(&q);
     args_add_param(&q.query, "top",
                    arena_printf(&t->mem, "%llu", (unsigned long long)t->history.top));
+    if (t->history.csv.n)
+        args_add_param(&q.query, "csv", t->history.csv);
     struct client_call call = {.op = CLIENT_GET_SUMMARY, .query = q.query};
     if (!client_do(&q.client, &call, err))
         return false;
-    output_summary(&t->out, output_of(t), call.value);
-    cmd_history_warn(t, q.from, json_number(member(call.value, "gaps")),
-                     member(call.value, "status"));
+    if (t->history.csv.n) {
+        str csv = member_text(call.value, "csv");
+        if (csv.n == 0)
+            return err_set(err, ERR_UNSUPPORTED, "this server is too old for --csv");
+        t->style = STYLE_TEXT;
+        buf_put(&t->out, csv);
+        output_summary_notes(&t->notes, call.value, zone);
+    } else {
+        output_summary(&t->out, output_of(t), call.value, zone);
+    }
+    warn_of_summary(t, q.from, call.value);
     return true;
 }

@@ -66,11 +66,14 @@ struct flags_command history_command(struct amtool *t, struct arena *mem)
                  .short_name = 'n')),
          ARGS("matcher-groups", "Matchers that select the alerts.")},
         {.name = "summary",
-         .help =
-             "Show the alerts and receivers with the most episodes and notifications. " GROUPS_HELP,
+         .help = "Show the noisiest alerts and receivers, with their pages, pages at night, "
+                 "acknowledgements and escalations. " GROUPS_HELP,
          FLAGS(from, to, receiver,
                F("top", FLAG_UINT, history.top, "10",
-                 "Number of alerts and of receivers; at most 100.")),
+                 "Number of alerts and of receivers; at most 100."),
+               F("csv", FLAG_ENUM, history.csv, NULL,
+                 "Print all rows of this table as CSV, with durations in seconds.",
+                 .choices = "alerts, receivers")),
          ARGS("matcher-groups", "Matchers that select the alerts.")},
     };
     return (struct flags_command){

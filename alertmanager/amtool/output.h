@@ -37,4 +37,6 @@ void output_cluster(struct buf *out, const struct output *o, const json *cluster
 // when stdout is not a terminal.
 void output_acks(struct buf *out, struct output o, struct json_list *acks); // sorted by end time
 void output_events(struct buf *out, struct output o, const struct json_list *events);
-void output_summary(struct buf *out, struct output o, const json *summary);
+void output_summary(struct buf *out, struct output o, const json *summary, str zone);
+// Appends the lines below a summary's tables, which name the time zone and the heartbeats.
+void output_summary_notes(struct buf *out, const json *summary, str zone);

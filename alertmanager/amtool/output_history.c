@@ -4,6 +4,7 @@
 #include "alertmanager/amtool/cells.h"
 #include "alertmanager/amtool/names.h"
 #include "alertmanager/config/overlay_silence.h"
+#include "base/core/controls.h"
 #include "base/model/annotations.h"
 
 // The last column of an event: its subject, a colon, and clauses separated by semicolons. It is not
@@ -263,34 +264,74 @@ void output_events(struct buf *out, struct output o, const struct json_list *eve
     cells_put_wrapped(out, &o, buf_str(&text));
 }
 
+// These two append a cell. It is "-" if the server has left the figure out.
+static void put_count_cell(struct buf *text, const json *row, const char *name)
+{
+    if (member(row, name))
+        buf_printf(text, "\t%.0f", json_number(member(row, name)));
+    else
+        buf_put(text, S("\t-"));
+}
+
+static void put_seconds_cell(struct buf *text, const json *row, const char *name)
+{
+    double seconds = json_number(member(row, name));
+    buf_put_c(text, '\t');
+    if (member(row, name))
+        put_seconds(text,
+                    seconds > 0 ? DUR_SECONDS(MIN(seconds, dur_to_seconds(TIME_MAX) - 1)) : 0);
+    else
+        buf_put_c(text, '-');
+}
+
 static void put_noisiest(struct buf *out, const struct output *o, str titles, const json *list)
 {
     defer(buf_done) struct buf text = {0};
     buf_put(&text, titles);
+    buf_put(&text,
+            S("\tDelivered\tFailed\tPages\tRepeats\tNight\tAcked\tTime To Ack\tEscalations\n"));
     json_each (v, list) {
-        cell_put(&text, o, member_text(v, "name"));
+        cell_put_data(&text, o, member_text(v, "name"));
         if (member(v, "episodes")) {
-            double seconds = json_number(member(v, "firingSeconds"));
-            buf_printf(&text, "%.0f\t", json_number(member(v, "episodes")));
-            put_seconds(&text,
-                        seconds > 0 ? DUR_SECONDS(MIN(seconds, dur_to_seconds(TIME_MAX) - 1)) : 0);
-            buf_put_c(&text, '\t');
+            put_count_cell(&text, v, "episodes");
+            put_seconds_cell(&text, v, "firingSeconds");
         }
-        buf_printf(&text, "%.0f\t%.0f\t%.0f\n", json_number(member(v, "delivered")),
-                   json_number(member(v, "failed")), json_number(member(v, "pages")));
+        put_count_cell(&text, v, "delivered");
+        put_count_cell(&text, v, "failed");
+        put_count_cell(&text, v, "pages");
+        put_count_cell(&text, v, "repeats");
+        put_count_cell(&text, v, "nightPages");
+        put_count_cell(&text, v, "acknowledged");
+        if (member(v, "acknowledgeable"))
+            buf_printf(&text, "/%.0f", json_number(member(v, "acknowledgeable")));
+        put_seconds_cell(&text, v, "medianAckSeconds");
+        put_count_cell(&text, v, "escalations");
+        buf_put_c(&text, '\n');
     }
     cells_put_table(out, o, buf_str(&text));
 }
 
-void output_summary(struct buf *out, struct output o, const json *summary)
+void output_summary(struct buf *out, struct output o, const json *summary, str zone)
 {
     if (o.kind == OUTPUT_JSON) {
         cells_put_json(out, summary);
         return;
     }
     o.escapes_controls = true;
-    put_noisiest(out, &o, S("Alertname\tEpisodes\tFired For\tDelivered\tFailed\tPages\n"),
-                 member(summary, "alerts"));
+    put_noisiest(out, &o, S("Alertname\tEpisodes\tFired For"), member(summary, "alerts"));
     buf_put_c(out, '\n');
-    put_noisiest(out, &o, S("Receiver\tDelivered\tFailed\tPages\n"), member(summary, "receivers"));
+    put_noisiest(out, &o, S("Receiver"), member(summary, "receivers"));
+    buf_put_c(out, '\n');
+    output_summary_notes(out, summary, zone);
+}
+
+void output_summary_notes(struct buf *out, const json *summary, str zone)
+{
+    buf_printf(out, "Night is from 22:00 to 08:00 in local time (%.*s).\n", STR(zone));
+    json_each (v, member(summary, "heartbeats")) {
+        double count = json_number(member(v, "repeats"));
+        buf_printf(out, "Left out: %.0f %s of ", count, count == 1 ? "repeat" : "repeats");
+        buf_put_without_controls(out, member_text(v, "name"), CONTROLS_ONE_LINE);
+        buf_put(out, S(".\n"));
+    }
 }

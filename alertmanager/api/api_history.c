@@ -2,6 +2,7 @@
 // The history: pages of events and of distinct alerts, summaries, and the resolutions of a link.
 #include "alertmanager/api/api.h"
 #include "alertmanager/history/history_query.h"
+#include "alertmanager/history/history_report.h"
 #include "alertmanager/wiring/am_history.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
@@ -16,12 +17,15 @@
 #define TOP_DEFAULT     10
 #define TOP_MAX         100
 #define CURSOR_BYTES    17
+#define OFFSETS_MAX     100
+#define OFFSET_S_MAX    86400
 
 struct history_call {
     struct web_request *r;
     struct history_query *query;
     void (*put)(struct json_writer *, const struct history_call *); // writes the result
-    size_t top; // names in each list of a summary
+    size_t top;                  // names in each list of a summary
+    const struct map *csv_table; // the table of a summary to add as CSV; NULL: none
     struct timer timer;
     struct api_walk walk;
 };
@@ -116,6 +120,40 @@ static bool read_cursor(const struct url_params *p, struct history_position *ret
     ret->time = (time_ns)cursor_be(&c, 8);
     ret->subject = (int64_t)cursor_be(&c, 8);
     ret->kind = cursor_u8(&c);
+    return true;
+}
+
+// Reads a list such as "3600,7200@1774746000": an offset from UTC, and each change with its time.
+static bool read_offsets(const struct url_params *p, struct history_summary *s, struct err *err)
+{
+    str rest = url_param_first(p, S("utcOffsets"), NULL);
+    for (time_ns since = TIME_MIN; rest.n > 0;) {
+        str item, east_text, since_text;
+        int64_t east_s, since_s = 0;
+        str_cut(rest, ',', &item, &rest);
+        bool is_change = str_cut(item, '@', &east_text, &since_text);
+        if (!str_to_i64(east_text, &east_s) || east_s < -OFFSET_S_MAX || east_s > OFFSET_S_MAX ||
+            is_change != (s->offsets.count > 0) || s->offsets.count == OFFSETS_MAX ||
+            (is_change && (!str_to_i64(since_text, &since_s) || since_s < 0 ||
+                           since_s > TIME_MAX / DUR_SECONDS(1) || DUR_SECONDS(since_s) <= since)))
+            return err_set(err, ERR_SYNTAX,
+                           "utcOffsets must be seconds east of UTC, followed by their changes in "
+                           "order of time, such as 3600,7200@1774746000");
+        since = is_change ? DUR_SECONDS(since_s) : since;
+        vec_push_in(&s->offsets, &s->mem, (struct history_offset){since, (int32_t)east_s});
+    }
+    return true;
+}
+
+static bool read_csv_table(const struct url_params *p, struct history_call *c, struct err *err)
+{
+    str name = url_param_first(p, S("csv"), NULL);
+    if (str_eq(name, S("alerts")))
+        c->csv_table = &c->query->summary.alert_names;
+    else if (str_eq(name, S("receivers")))
+        c->csv_table = &c->query->summary.receivers;
+    else if (name.n > 0)
+        return err_set(err, ERR_SYNTAX, "csv must be alerts or receivers");
     return true;
 }
 
@@ -227,59 +265,18 @@ static void put_alerts(struct json_writer *w, const struct history_call *c)
     put_time(w, "oldestEventAt", q->oldest_event_at);
 }
 
-static int compare_noise(const void *left, const void *right)
-{
-    const struct history_name *a = *(const struct history_name *const *)left;
-    const struct history_name *b = *(const struct history_name *const *)right;
-    uint64_t noise_a = a->counts.episodes + a->counts.pages + a->counts.failed;
-    uint64_t noise_b = b->counts.episodes + b->counts.pages + b->counts.failed;
-    return noise_a != noise_b ? (noise_a < noise_b ? 1 : -1) : str_cmp(a->name, b->name);
-}
-
-static void put_noisiest(struct json_writer *w, const struct history_call *c, const char *key,
-                         const struct map *names)
-{
-    size_t count = 0;
-    const struct history_name **order =
-        arena_array(c->r->x->mem, const struct history_name *, names->count + 1);
-    map_each (const struct history_name, name, names)
-        order[count++] = name;
-    qsort(order, count, sizeof(*order), compare_noise);
-    json_member_array(w, key);
-    for (size_t i = 0; i < MIN(count, c->top); i++) {
-        const struct history_counts *n = &order[i]->counts;
-        json_object_begin(w);
-        json_member_str(w, "name", order[i]->name);
-        if (names == &c->query->alert_names) {
-            json_member_u64(w, "episodes", n->episodes);
-            json_member_u64(w, "firingSeconds", (uint64_t)(MAX(n->firing_ns, 0) / DUR_SECONDS(1)));
-        }
-        json_member_u64(w, "delivered", n->delivered);
-        json_member_u64(w, "failed", n->failed);
-        json_member_u64(w, "pages", n->pages);
-        json_object_end(w);
-    }
-    json_array_end(w);
-}
-
 static void put_summary(struct json_writer *w, const struct history_call *c)
 {
     const struct history_query *q = c->query;
     put_time(w, "from", q->scan.filter.from);
     put_time(w, "to", q->scan.filter.to);
-    json_member_array(w, "buckets");
-    for (size_t i = 0; i < q->bucket_count; i++) {
-        json_object_begin(w);
-        json_member_u64(w, "episodes", q->buckets[i].episodes);
-        json_member_u64(w, "wereFiring", (uint64_t)MAX(q->buckets[i].resolved, 0));
-        json_member_u64(w, "delivered", q->buckets[i].delivered);
-        json_member_u64(w, "failed", q->buckets[i].failed);
-        json_object_end(w);
+    history_report_put_json(w, &q->summary, c->top);
+    put_time(w, "oldestEventAt", q->oldest_event_at);
+    if (c->csv_table) {
+        defer(buf_done) struct buf csv = {0};
+        history_report_put_csv(&csv, &q->summary, c->csv_table);
+        json_member_str(w, "csv", buf_str(&csv));
     }
-    json_array_end(w);
-    put_noisiest(w, c, "alerts", &q->alert_names);
-    put_noisiest(w, c, "receivers", &q->receivers);
-    json_member_u64(w, "gaps", q->gap_count);
 }
 
 // Writes the reasons why the response may lack events, apart from the recorded gaps.
@@ -342,7 +339,7 @@ static void add_firing(void *owner, struct alert *a, time_ns now)
 {
     struct history_call *c = owner;
     if (!alert_is_resolved(a, now))
-        history_query_add_firing(c->query, a->labels, alert_changed_at(a, now), now);
+        history_summary_add_firing(&c->query->summary, a->labels, alert_changed_at(a, now), now);
 }
 
 static void on_done(void *owner, const struct err *err)
@@ -439,7 +436,8 @@ void api_get_history_summary(struct web_request *r, UNUSED str id)
     q->bucket_count = BUCKETS_DEFAULT;
     q->scan.filter.to = env_now(r->am->env);
     q->scan.filter.from = q->scan.filter.to - DUR_DAYS(1);
-    if (read_filter(r->am, &p, q, &err) && read_count(&p, "top", TOP_MAX, &c->top, &err))
+    if (read_filter(r->am, &p, q, &err) && read_count(&p, "top", TOP_MAX, &c->top, &err) &&
+        read_offsets(&p, &q->summary, &err) && read_csv_table(&p, c, &err))
         read_count(&p, "buckets", HISTORY_BUCKETS_MAX, &q->bucket_count, &err);
     start(c, &err);
 }

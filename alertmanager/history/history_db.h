@@ -138,6 +138,10 @@ void history_scan_complete(struct history_db *db, struct arena *mem, struct hist
 // is empty if the alert is unknown, or does not match the filter.
 str history_scan_member_name(struct history_scan *scan, struct history_db *db,
                              uint64_t fingerprint);
+// Returns when the first of the visited notification's firing alerts was acknowledged, or 0. That
+// is after the notification, before that alert fires anew, and before the end of the time range.
+time_ns history_scan_acknowledged_at(struct history_scan *scan, struct history_db *db,
+                                     const struct history_event *e);
 
 time_ns history_db_oldest(struct history_db *db); // the time of the oldest event; 0: none
 uint64_t history_db_count_gaps(struct history_db *db, time_ns from, time_ns to);

@@ -392,6 +392,36 @@ str history_scan_member_name(struct history_scan *scan, struct history_db *db, u
     return alert && alert->matches ? history_labels_value(alert->name, S("alertname")) : S("");
 }
 
+// Finds an alert's first event of that kind between two times, which are excluded.
+static bool find_between(struct history_db *db, uint64_t fingerprint, enum history_kind kind,
+                         time_ns after, time_ns before, struct history_position *ret)
+{
+    sqlite3_stmt *s = history_sql(db,
+                                  "SELECT " POSITION_COLUMNS " FROM keys WHERE subject = ?"
+                                  " AND kind = ? AND time > ? AND time < ? ORDER BY time LIMIT 1",
+                                  (int64_t)fingerprint, kind, after, before);
+    return history_sql_first(db, s, ret);
+}
+
+time_ns history_scan_acknowledged_at(struct history_scan *scan, struct history_db *db,
+                                     const struct history_event *e)
+{
+    time_ns first = scan->filter.to;
+    str members = e->members;
+    for (struct history_member m; history_members_next(&members, &m);) {
+        struct history_position ack = {.time = e->time}, anew;
+        scan->steps += LOOKUP_STEPS;
+        while (!m.is_resolved &&
+               find_between(db, m.fingerprint, HISTORY_ACK, ack.time, first, &ack) &&
+               !find_between(db, m.fingerprint, HISTORY_FIRING, e->time, ack.time, &anew)) {
+            scan->steps += BLOCK_STEPS;
+            if (!str_eq(history_db_event(db, ack, &scan->row_mem).outcome, S("undone")))
+                first = ack.time;
+        }
+    }
+    return first < scan->filter.to ? first : 0;
+}
+
 void history_scan_done(struct history_scan *scan)
 {
     matchers_done(&scan->filter.matchers);

@@ -9,8 +9,8 @@
 #define TRANSACTION_BYTES_MAX ((uint64_t)384 << 10)
 
 #define PRUNE_BLOCKS_MAX 64 // how many one call drops
-// Old events are dropped together once the oldest is overdue by this share of the retention, an
-// hour of 30 days. Dropping each on time would write more than recording it did.
+// Old events are dropped together once the oldest is overdue by this share of the retention, two
+// hours of 62 days. Dropping each on time would write more than recording it did.
 #define OVERDUE_SHARE 720
 
 time_ns history_db_complete_since(const struct history_db *db)

@@ -5,6 +5,7 @@
 // Thread: core, except that a started query belongs to the worker until on_done.
 #pragma once
 #include "alertmanager/history/history.h"
+#include "alertmanager/history/history_summary.h"
 #include "base/core/vec.h"
 #include "base/model/place.h"
 
@@ -12,30 +13,12 @@
 #define HISTORY_PAGE_BYTES_MAX   ((size_t)2 << 20) // a page ends early once it has this many bytes
 #define HISTORY_ALERTS_BYTES_MAX ((size_t)1 << 20) // the same for a page of alerts
 #define HISTORY_MEMBERS_SHOWN    10
-#define HISTORY_BUCKETS_MAX      1440
-// A summary counts at most this many alert names, and as many receivers.
-#define HISTORY_NAMES_MAX 10000
 
 struct history_item {
     struct history_event event;
     time_ns delivered_at; // HISTORY_FAILED: when a later attempt succeeded; 0: none did
     // The labels of a notification's first alerts; empty: unknown.
     str member_labels[HISTORY_MEMBERS_SHOWN];
-};
-
-struct history_counts {
-    uint64_t episodes; // how many times an alert began to fire
-    uint64_t delivered, failed;
-    uint64_t pages; // the delivered notifications that were not sent for a resolution
-    // For an alert name: the time in the range for which its alerts fired.
-    dur_ns firing_ns;
-    int64_t resolved; // for a time bucket: the alerts that fired during it and have resolved since
-    uint64_t last_counted, last_paged; // numbers of notifications, so that none counts twice
-};
-
-struct history_name {
-    str name;
-    struct history_counts counts;
 };
 
 struct history_query {
@@ -55,16 +38,15 @@ struct history_query {
     bool lists_alerts;
     struct buf alerts; // a JSON array, which the worker writes to spare the core thread
     struct json_writer alerts_writer;
-    time_ns oldest_event_at;
+    uint64_t gap_count;
+    time_ns oldest_event_at; // a summary sets this too
 
     // If the caller has set scan.visit, the query only calls that. It may use this, and `mem`.
     void *visit_state;
 
     // Otherwise it computes a summary, with the range divided into buckets.
     size_t bucket_count;
-    struct history_counts *buckets;
-    struct map alert_names, receivers; // struct history_name
-    uint64_t gap_count, notification_count;
+    struct history_summary summary;
 
     void (*on_done)(void *owner, const struct err *err);
     void *owner;
@@ -77,8 +59,4 @@ struct history_query *history_query_new(uint64_t seed);
 // The caller has set scan.filter, perhaps scan.position, one of limit, lists_alerts,
 // scan.visit and bucket_count, on_done and owner. Returns false if the history is closing.
 bool history_query_start(struct history_query *q, struct history *h);
-// Adds the time of an alert that still fires to a finished summary, if the filter selects it. The
-// history cannot distinguish such an alert from one whose resolution it has missed.
-void history_query_add_firing(struct history_query *q, const struct labels *labels, time_ns since,
-                              time_ns now);
 void history_query_free(struct history_query *q); // cancels a running query, without on_done

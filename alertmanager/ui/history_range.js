@@ -32,6 +32,12 @@ function lastNight() {
     return exact(time.fromWall(midnight + NIGHT_BEGINS), time.fromWall(midnight + NIGHT_ENDS));
 }
 
+function lastMonth() {
+    const today = new Date(time.toWall(time.now()));
+    const firstDay = (/** @type {number} */ ago) => time.fromWall(Date.UTC(today.getUTCFullYear(), today.getUTCMonth() - ago));
+    return exact(firstDay(1), firstDay(0));
+}
+
 export class RangePicker {
     typed = { from: "", to: "" };
     problem = "";
@@ -72,7 +78,8 @@ export class RangePicker {
         }));
         return [h("div.title", null,
             h("p.pills", { role: "group", "aria-label": "Time range" },
-                PRESETS.map((from) => preset(from.replace(/\d+/, "$& "), { from, to: "" })), preset("Last night", lastNight())),
+                PRESETS.map((from) => preset(from.replace(/\d+/, "$& "), { from, to: "" })), preset("Last night", lastNight()),
+                preset("Last month", lastMonth())),
             h("form.range", { onsubmit: (event) => { event.preventDefault(); return this.#submit(); } },
                 field("from", "From", this.typed.from || `${this.#range.from} ago`), field("to", "to", "now"),
                 h("button", { type: "submit" }, "Show"))),

@@ -6,12 +6,11 @@ import { FilterBox, removable } from "./filter_box.js";
 import { Histogram, RangePicker, resolveRange } from "./history_range.js";
 import { historyLink, historyQuery, note } from "./links.js";
 import { Remote, server } from "./live.js";
-import { withMatchers } from "./matchers.js";
-import { action, button, empty, panel, table } from "./pieces.js";
+import { noisiest } from "./noisiest.js";
+import { action, button, empty } from "./pieces.js";
+import { utcOffsets } from "./time.js";
 import { historyCaveats, timeline } from "./timeline.js";
-import { figure, span } from "./words.js";
 
-/** @import { Noise, Summary } from "./api.js" */
 /** @import { HistoryQuery } from "./links.js" */
 
 const PAGE_EVENTS = 200, NOISIEST = 20;
@@ -39,7 +38,7 @@ export class HistoryPage {
     });
     summary = new Remote(async () => {
         const { query } = this, range = resolveRange(query), began = Date.now();
-        const summary = await api.summary(query, range, range.buckets, NOISIEST);
+        const summary = await api.summary(query, range, range.buckets, NOISIEST, [["utcOffsets", utcOffsets(range)]]);
         this.#summaryDueAt = query === this.query ? Date.now() + (Date.now() - began) * SUMMARY_REST_FACTOR : 0;
         return summary;
     });
@@ -97,24 +96,6 @@ export class HistoryPage {
                 this.viewPager(value.next)]);
     }
 
-    /** @param {Summary} summary */
-    viewNoisiest({ alerts, receivers }) {
-        /** @param {string} name @param {Partial<HistoryQuery>} changes */
-        const link = (name, changes) => h("a", { href: historyLink({ ...this.query, view: "", cursor: "", ...changes }) }, name);
-        const notifications = (/** @type {Noise} */ n) =>
-            [figure(n.pages), figure(n.delivered - n.pages), h("span", { class: n.failed ? "error" : "soft" }, figure(n.failed))];
-        const none = h("p.soft", null, "None in this range.");
-        return h("div.columns.noisiest", null,
-            panel("Noisiest alerts", !alerts.length ? none
-                : [table(["Name", "Episodes", "Time firing", "Pages", "Resolutions", "Failed"], alerts.map((a) => [
-                link(a.name, { matchers: withMatchers(this.query.matchers, [{ name: "alertname", op: "=", value: a.name }]) }),
-                figure(a.episodes ?? 0), a.firingSeconds ? span(a.firingSeconds * 1000) : "–", ...notifications(a)])),
-            h("p.soft.hint", null, "Pages are the delivered notifications of new alerts, and the repeats. ",
-                "Each counts for the names that caused it.")]),
-            panel("Noisiest receivers", !receivers.length ? none : table(["Name", "Pages", "Resolutions", "Failed"],
-                receivers.map((r) => [link(r.name, { receiver: r.name }), ...notifications(r)]))));
-    }
-
     view() {
         const { receiver, view } = this.query, isNoisiest = view === "noisiest";
         const summary = this.summary.problem ? undefined : this.summary.value;
@@ -135,6 +116,6 @@ export class HistoryPage {
             summary && this.histogram.view(summary),
             h("div.lines", { role: "status" }, problem && h("p.soft", null, "The history cannot be read: " + problem),
                 status && historyCaveats(status, summary ? Date.parse(summary.from) : 0, summary?.gaps)),
-            isNoisiest ? summary && this.viewNoisiest(summary) : this.viewTimeline());
+            isNoisiest ? summary && noisiest(summary, this.query) : this.viewTimeline());
     }
 }

@@ -13,6 +13,7 @@ const NEAR_DAYS = ["yesterday", "today", "tomorrow"];
 const MONTHS = "january february march april may june july august september october november december".split(" ");
 const MORNING = 9 * HOUR; // of a coming day that is named without a time
 const LATEST = Date.UTC(2200, 0);
+const OFFSETS_SPAN = 3660 * DAY; // the longest range for which changes of the clocks are sent
 
 /** @type {[RegExp, number][]} */
 const UNITS = [[/^(y|years?)$/, 365 * DAY], [/^(w|weeks?)$/, 7 * DAY], [/^(d|days?)$/, DAY], [/^(h|hrs?|hours?)$/, HOUR],
@@ -68,6 +69,24 @@ export const midnight = (wall) => Math.floor(wall / DAY) * DAY;
 
 /** Down to a multiple of `step` on the zone's clock. @param {number} moment @param {number} step */
 export const floor = (moment, step) => moment - toWall(moment) % step;
+
+/** The zone within a range, as the history's summary takes it: "3600,7200@1774746000". @param {{ from: number, to: number }} range */
+export function utcOffsets({ from, to }) {
+    const { offset } = zone(), end = Math.min(to, now());
+    let second = Math.floor(Math.max(from, end - OFFSETS_SPAN) / 1000), east = offset(second * 1000), text = String(east / 1000);
+    while (second * 1000 < end) {
+        let step = 2 ** 18; // three days; it is halved to find a change
+        while (step > 1 && offset((second + step) * 1000) !== east) {
+            step /= 2;
+        }
+        second += step;
+        if (offset(second * 1000) !== east) {
+            east = offset(second * 1000);
+            text += `,${east / 1000}@${second}`;
+        }
+    }
+    return text;
+}
 
 // ---- showing ------------------------------------------------------------------------------------
 

@@ -25,6 +25,10 @@ def incompressible(seed):
     return {"text": base64.b64encode(random.Random(seed).randbytes(900)).decode()}
 
 
+def totals(rows):
+    return [(row["name"], row["delivered"], row["failed"], row["pages"]) for row in rows]
+
+
 class History(OnCall):
     def expect_kinds(self, peers, expected, **query):
         wait_for(f"the history to have {expected}",
@@ -80,7 +84,7 @@ class History(OnCall):
         failed, delivered = self.events(am, kind="failed,delivered")
         self.assertEqual(failed["deliveredAt"], delivered["time"])
         summary = self.history(am, "/summary")
-        self.assertEqual(summary["receivers"], [{"name": "team", "delivered": 1, "failed": 1, "pages": 1}])
+        self.assertEqual(totals(summary["receivers"]), [("team", 1, 1, 1)])
         self.assertEqual([(a["name"], a["episodes"]) for a in summary["alerts"]], [("Down", 1)])
 
     def one_group(self, repeat):
@@ -140,8 +144,7 @@ class History(OnCall):
         self.fire(am, "h3", name="Later")
         wait_for("attempts in the range", seconds=60, alive=[am],
                  condition=lambda: kinds(self.events(am, limit=1, **later)) == ["failed", "failed", "firing", "failed"])
-        self.assertEqual(self.history(am, "/summary", **later)["receivers"],
-                         [{"name": "team", "delivered": 0, "failed": 3, "pages": 0}])
+        self.assertEqual(totals(self.history(am, "/summary", **later)["receivers"]), [("team", 0, 3, 0)])
         self.assertEqual(kinds(self.events(am, filter="host=h1", **later)), ["failed"])
         self.assertEqual(self.events(am, **{"from": time.time() + 60}), [])
 

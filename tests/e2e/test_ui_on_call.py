@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """On call with the web UI: acknowledging in a cluster, delivery as any peer knows it, and last night's history."""
 
+import csv
 import json
 import os
+import subprocess
 import time
 import unittest
 
@@ -187,8 +189,41 @@ class UiOnCall(OnCall):
             lasting, = self.history(am, "/summary", filter="host=h0", **query)["alerts"]
             self.assertGreaterEqual(lasting["firingSeconds"], 1)
         self.assertEqual(self.history(am, "/summary", to="1h")["alerts"], [])
-        self.assertEqual(self.history(am, "/summary")["receivers"], [{"name": "team", "delivered": 4, "failed": 0, "pages": 2}])
-        self.open(am, "#/history?view=noisiest").wait(r"/team\s+2\s+2\s+0/.test(document.body.innerText)")
+        self.assertEqual([(r["name"], r["delivered"], r["pages"]) for r in self.history(am, "/summary")["receivers"]], [("team", 4, 2)])
+        self.open(am, "#/history?view=noisiest").wait(r"/team\s+2\s+0\s+\d\s+0\/2\s+–\s+0\s+4\s+0/.test(document.body.innerText)")
+
+    def test_the_web_ui_and_amtool_give_the_same_report(self):
+        am = self.single(self.quiet_config())
+        self.fire(am, "h1", name="=1+1")
+        wait_for("the page", lambda: self.events(am, kind="delivered"))
+        zone = "Etc/GMT%+d" % ((time.gmtime().tm_hour - 2 + 12) % 24 - 12)  # in which it is between 02:00 and 03:00 now
+
+        def amtool(tz, *args):
+            return subprocess.run([self.world.program("amtool"), f"--alertmanager.url=http://{am.address}{am.prefix}",
+                                   "history", "summary", *args], env={"TZ": tz}, capture_output=True, check=True, timeout=60)
+
+        printed = amtool(zone, "--csv=receivers").stdout.decode()
+        self.assertEqual([(r["name"], r["nightPages"]) for r in csv.DictReader(printed.splitlines())], [("team", "1")])
+        self.assertIn(b"\r\n\"'=1+1\",", amtool(zone, "--csv=alerts").stdout)
+        self.assertIn(b"(UTC+01:00, then UTC+02:00)", amtool("Europe/Berlin", "--from=2025-03-01", "--to=2025-04-01").stdout)
+
+        page = self.open(am, "#/history?view=noisiest")
+        page.call("Emulation.setTimezoneOverride", {"timezoneId": "Europe/Berlin"})
+        page.reload()
+        page.wait_text("Europe/Berlin")
+        self.assertEqual(page.evaluate("import(new URL('time.js', document.querySelector('script').src))"
+                                       ".then((m) => m.utcOffsets({from: 1740783600e3, to: 1743458400e3}))"), "3600,7200@1743296400")
+        page.call("Emulation.setTimezoneOverride", {"timezoneId": zone})
+        page.reload()
+        page.wait_text("oldest event")
+        page.evaluate("URL.createObjectURL = (blob) => { blob.text().then((text) => { window.saved = text; }); return ''; };"
+                      "HTMLAnchorElement.prototype.click = () => {}")
+        page.click("CSV", ".noisiest section", "Noisiest receivers")
+        page.wait("window.saved")
+        self.assertEqual(page.evaluate("window.saved"), printed)
+        page.click("Last month")
+        page.wait_text("None in this range")
+        page.wait("/^\\d{4}-\\d\\d-01 00:00$/.test(document.querySelector('#range-to').value)")
 
     def test_a_silence_shows_its_age_and_what_it_hides(self):
         am = self.single()

@@ -214,6 +214,8 @@ paths:
         - {$ref: '#/components/parameters/receiverName'}
         - {$ref: '#/components/parameters/top'}
         - {$ref: '#/components/parameters/buckets'}
+        - {$ref: '#/components/parameters/utcOffsets'}
+        - {$ref: '#/components/parameters/csv'}
       responses:
         '200': {description: The counts., content: {application/json: {schema: {$ref: '#/components/schemas/HistorySummary'}}}}
         '400': {description: A parameter is invalid., content: {application/json: {schema: {type: string}}}}
@@ -451,6 +453,14 @@ components:
     places: {name: places, in: query, description: Add the member place to each alert., schema: {type: boolean, default: false}}
     top: {name: top, in: query, description: 'Names per list, at most 100.', schema: {type: integer, default: 10}}
     buckets: {name: buckets, in: query, description: 'Number of equal parts of the range, at most 1440.', schema: {type: integer, default: 48}}
+    utcOffsets:
+      name: utcOffsets
+      in: query
+      description: >-
+        The time zone of nightPages, in seconds east of UTC. Each change of the clocks follows with its time in seconds since 1970,
+        as in 3600,7200@1774746000. The default is UTC.
+      schema: {type: string}
+    csv: {name: csv, in: query, description: Adds all rows of this table as CSV., schema: {type: string, enum: [alerts, receivers]}}
     testedReceiver: {name: receiver, in: query, required: true, description: Name of the receiver to test., schema: {type: string}}
     integration: {name: integration, in: query, description: 'One integration such as slack[0]; all by default.', schema: {type: string}}
   schemas:
@@ -786,15 +796,26 @@ components:
     HistorySummary:
       type: object
       description: Counts of the events in a range.
-      required: [to, buckets, alerts, receivers, gaps, status]
+      required: [to, buckets, alerts, receivers, heartbeats, gaps, truncated, status]
       properties:
         from: {type: string, format: date-time}
         to: {type: string, format: date-time}
         buckets: {type: array, items: {$ref: '#/components/schemas/HistoryBucket'}, description: 'Equal parts of the range, oldest first.'}
         alerts: {type: array, items: {$ref: '#/components/schemas/HistoryCounts'}, description: The noisiest alert names.}
         receivers: {type: array, items: {$ref: '#/components/schemas/HistoryCounts'}, description: The noisiest receivers.}
+        heartbeats: {type: array, items: {$ref: '#/components/schemas/HistoryHeartbeat'}, description: What the other counts leave out.}
+        truncated: {type: boolean, description: The range has too many names or pages to count exactly.}
+        oldestEventAt: {type: string, format: date-time, description: The history has no event before this time.}
+        csv: {type: string, description: The table that the parameter csv names.}
         gaps: {type: integer, description: Number of gaps in the range.}
         status: {$ref: '#/components/schemas/HistoryStatus'}
+    HistoryHeartbeat:
+      type: object
+      description: The repeats of an alert with a name such as Watchdog.
+      required: [name, repeats]
+      properties:
+        name: {type: string}
+        repeats: {type: integer}
     HistoryBucket:
       type: object
       description: Counts of one part of the range.
@@ -807,13 +828,21 @@ components:
     HistoryCounts:
       type: object
       description: Counts of one alert name or receiver.
-      required: [name, delivered, failed, pages]
+      required: [name, delivered, failed, pages, repeats, nightPages, acknowledgeable, acknowledged]
       properties:
         name: {type: string}
         episodes: {type: integer, description: Only for alerts.}
         firingSeconds: {type: integer, description: Only for alerts. It includes those that still fire.}
         delivered: {type: integer}
-        pages: {type: integer, description: Delivered notifications that were not sent for a resolution.}
+        pages: {type: integer, description: Delivered notifications that were not sent for a resolution. A receiver's integrations count once.}
+        repeats: {type: integer, description: Pages that were sent because repeat_interval had passed.}
+        nightPages: {type: integer, description: 'Pages from 22:00 up to 08:00.'}
+        acknowledgeable: {type: integer, description: Pages that are neither repeats nor escalations.}
+        acknowledged: {type: integer, description: How many of the acknowledgeable pages were acknowledged.}
+        medianAckSeconds: {type: integer, description: From a page to its acknowledgement. Absent if none was acknowledged.}
+        meanAckSeconds: {type: integer, description: The mean of the same times.}
+        maxAckSeconds: {type: integer, description: The longest of the same times.}
+        escalations: {type: integer, description: Pages of escalations that are not repeats. Absent if a page has no recorded role.}
         failed: {type: integer}
     TestResult:
       type: object
