@@ -245,7 +245,7 @@ static void warn_of_summary(struct amtool *t, time_ns from, const json *summary)
     cmd_history_warn(t, from, json_number(member(summary, "gaps")), status);
     // The history may be younger than the range, or may have had a shorter retention.
     if (gotime_cmp(&start, &oldest) < 0 && gotime_cmp(&start, &pruned) >= 0) {
-        buf_put(&t->notes, S("Warning: the range begins before the history's oldest event, of "));
+        buf_put(&t->notes, S("Warning: the range may be incomplete; the oldest event is from "));
         buf_put_gotime(&t->notes, &oldest, t->date_format);
         buf_put(&t->notes, S(".\n"));
     }

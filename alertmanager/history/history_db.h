@@ -139,7 +139,7 @@ void history_scan_complete(struct history_db *db, struct arena *mem, struct hist
 str history_scan_member_name(struct history_scan *scan, struct history_db *db,
                              uint64_t fingerprint);
 // Returns when the first of the visited notification's firing alerts was acknowledged, or 0. That
-// is after the notification, before that alert fires anew, and before the end of the time range.
+// is after the notification, before that alert fires again, and before the end of the time range.
 time_ns history_scan_acknowledged_at(struct history_scan *scan, struct history_db *db,
                                      const struct history_event *e);
 

@@ -409,11 +409,11 @@ time_ns history_scan_acknowledged_at(struct history_scan *scan, struct history_d
     time_ns first = scan->filter.to;
     str members = e->members;
     for (struct history_member m; history_members_next(&members, &m);) {
-        struct history_position ack = {.time = e->time}, anew;
+        struct history_position ack = {.time = e->time}, again;
         scan->steps += LOOKUP_STEPS;
         while (!m.is_resolved &&
                find_between(db, m.fingerprint, HISTORY_ACK, ack.time, first, &ack) &&
-               !find_between(db, m.fingerprint, HISTORY_FIRING, e->time, ack.time, &anew)) {
+               !find_between(db, m.fingerprint, HISTORY_FIRING, e->time, ack.time, &again)) {
             scan->steps += BLOCK_STEPS;
             if (!str_eq(history_db_event(db, ack, &scan->row_mem).outcome, S("undone")))
                 first = ack.time;

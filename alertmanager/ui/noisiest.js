@@ -40,7 +40,7 @@ async function download(name, summary, query) {
 /** The reasons for which the report may be incomplete, apart from those of every view of the history. @param {Summary} summary */
 function caveats({ from, oldestEventAt = "", status, truncated }) {
     const start = Date.parse(from), oldest = Date.parse(oldestEventAt), isPruned = start < Date.parse(status.prunedUntil ?? "");
-    return [start < oldest && !isPruned && `The range begins before the history's oldest event, of ${time.said(oldest)}.`,
+    return [start < oldest && !isPruned && `The range may be incomplete: the oldest event is from ${time.said(oldest)}.`,
         truncated && "This range has too many names or pages to count exactly."]
         .map((text) => text && h("p.marked.caveat", null, shape("warning"), h("span", null, text)));
 }

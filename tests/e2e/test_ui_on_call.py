@@ -189,7 +189,8 @@ class UiOnCall(OnCall):
             lasting, = self.history(am, "/summary", filter="host=h0", **query)["alerts"]
             self.assertGreaterEqual(lasting["firingSeconds"], 1)
         self.assertEqual(self.history(am, "/summary", to="1h")["alerts"], [])
-        self.assertEqual([(r["name"], r["delivered"], r["pages"]) for r in self.history(am, "/summary")["receivers"]], [("team", 4, 2)])
+        team, = self.history(am, "/summary")["receivers"]
+        self.assertEqual((team["name"], team["delivered"], team["failed"], team["pages"]), ("team", 4, 0, 2))
         self.open(am, "#/history?view=noisiest").wait(r"/team\s+2\s+0\s+\d\s+0\/2\s+–\s+0\s+4\s+0/.test(document.body.innerText)")
 
     def test_the_web_ui_and_amtool_give_the_same_report(self):
@@ -212,7 +213,8 @@ class UiOnCall(OnCall):
         page.reload()
         page.wait_text("Europe/Berlin")
         self.assertEqual(page.evaluate("import(new URL('time.js', document.querySelector('script').src))"
-                                       ".then((m) => m.utcOffsets({from: 1740783600e3, to: 1743458400e3}))"), "3600,7200@1743296400")
+                                       ".then((m) => m.utcOffsets({from: 1740783600e3, to: 1743458400e3}))"),
+                         "3600,7200@1743296400")
         page.call("Emulation.setTimezoneOverride", {"timezoneId": zone})
         page.reload()
         page.wait_text("oldest event")
