@@ -44,7 +44,7 @@ set_tests_properties(
   e2e_example_site e2e_graphs e2e_manual e2e_messages e2e_ui_ack_link e2e_ui_large e2e_ui_live e2e_ui_on_call e2e_ui_walks
   interop_above_limit interop_hovering interop_life_tls_one_packaged interop_life_tls_two_packaged
   interop_migration_alertmanagers_back interop_migration_there_and_back interop_migration_vmalerts_back
-  interop_template_diff
+  interop_template_diff sim_month
   PROPERTIES LABELS slow)
 ]])
 
