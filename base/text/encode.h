@@ -3,9 +3,6 @@
 #pragma once
 #include "base/core/buf.h"
 
-// Both base64 decoders demand the padding and skip line breaks, as Go does.
-void buf_put_base64url(struct buf *b, str bytes, bool is_padded);
-bool base64url_decode(str text, struct buf *out);
 void buf_put_base64(struct buf *b, str bytes); // standard alphabet, padded
 void buf_put_base64url(struct buf *b, str bytes, bool is_padded);
 // Both decoders demand the padding and skip line breaks, as Go does.
