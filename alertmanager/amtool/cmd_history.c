@@ -7,13 +7,14 @@
 #include "base/core/controls.h"
 
 #define RANGE_DEFAULT DUR_DAYS(1)
-#define FIXED_PARAMS  7              // from, to, receiver, the kind "gap", limit, cursor, places
+#define FIXED_PARAMS  8 // from, to, receiver, the kind "gap", limit, cursor, places, heartbeats
 #define OFFSETS_SPAN  DUR_DAYS(3660) // the longest range for which changes of the clocks are sent
 
 struct history_request {
     struct client client;
     struct url_params query;
     time_ns from, to;
+    double heartbeat_count; // how many the server has left out of the pages
 };
 
 // ---- the request -------------------------------------------------------------------------------
@@ -169,6 +170,7 @@ static bool fetch_pages(struct history_request *q, struct buf *events, const jso
         json_each (event, page)
             buf_put(events, str_from(&event, sizeof(const json *)));
         left -= MIN(left, (uint64_t)json_count(page));
+        q->heartbeat_count += json_number(member(call.value, "heartbeatsLeftOut"));
         cursor = member_text(call.value, "next");
         *ret_last = call.value;
     } while (cursor.n && left > 0);
@@ -188,6 +190,7 @@ bool cmd_history_query(struct amtool *t, struct err *err)
         args_add_param(&q.query, "kind", S("gap"));
     if (output_of(t).has_names)
         args_add_param(&q.query, "places", S("true"));
+    args_add_param(&q.query, "heartbeats", S("false"));
     if (!fetch_pages(&q, &fetched, &last, err))
         return false;
 
@@ -198,6 +201,11 @@ bool cmd_history_query(struct amtool *t, struct err *err)
         gap_count += str_eq(member_text(events.items[i], "kind"), S("gap"));
     }
     output_events(&t->out, output_of(t), &events);
+    if (q.heartbeat_count > 0)
+        buf_printf(&t->notes,
+                   "Left out: %.0f %s. To list heartbeats, name their alert or receiver.\n",
+                   q.heartbeat_count,
+                   q.heartbeat_count == 1 ? "repeat of a heartbeat" : "repeats of heartbeats");
     if (member_text(last, "next").n)
         buf_printf(&t->notes, "Warning: older events are not shown; --limit is %zu.\n", count);
     cmd_history_warn(t, q.from, (double)gap_count, member(last, "status"));

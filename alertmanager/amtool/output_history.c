@@ -145,13 +145,24 @@ static void add_alerts(struct details *d)
                    member(alert, "labels"));
 }
 
+// An escalation or a fallback is the first notification only of its own receiver.
+static void add_role_and_cause(struct details *d)
+{
+    str role = member_text(d->event, "role");
+    bool is_direct = role.n == 0 || str_eq(role, S("direct"));
+    if (!is_direct)
+        add_text(d, "", "role");
+    if (is_direct || !str_eq(member_text(d->event, "cause"), S("first notification")))
+        add_text(d, "", "cause");
+}
+
 static void describe_delivered(struct details *d)
 {
     if (has_outcome(d, "not sent"))
         begin_clause(d, "SHADOW, NOT SENT");
     add_count(d, "firing", 1);
     add_count(d, "resolved", 1);
-    add_text(d, "", "cause");
+    add_role_and_cause(d);
     add_count(d, "attempts", 2);
     add_alerts(d);
 }

@@ -100,6 +100,18 @@ static bool read_filter(struct am *am, const struct url_params *p, struct histor
            api_param_matchers(am, p, S("filter"), &q->mem, &f->matchers, err);
 }
 
+// Returns whether the filter asks for certain alerts or receivers, which may be a heartbeat's.
+static bool selects_by_name(const struct history_filter *f)
+{
+    for (size_t i = 0; i < f->matchers.count; i++) {
+        const struct matcher *m = &f->matchers.items[i];
+        if ((m->op == MATCH_EQ || m->op == MATCH_RE) &&
+            (str_eq(m->name, S("alertname")) || str_eq(m->name, S("receiver"))))
+            return true;
+    }
+    return f->receiver.n > 0 || f->has_fingerprint;
+}
+
 static void put_cursor(struct json_writer *w, const struct history_position *at)
 {
     defer(buf_done) struct buf bytes = {0}, text = {0};
@@ -183,7 +195,8 @@ static bool is_still_firing(struct am *am, const struct history_event *e, struct
 {
     const struct alert *a = find_stored(am, e->labels, mem);
     return a && !alerts_is_over(am->alerts, a, env_now(am->env)) &&
-           a->starts_at.t < add_saturated(e->time, HISTORY_MISSED_RESOLUTION);
+           MIN(a->starts_at.t, alert_changed_at(a, TIME_MIN)) <
+               add_saturated(e->time, HISTORY_MISSED_RESOLUTION);
 }
 
 // Writes the next of history_query.places, if the request has asked for them.
@@ -248,9 +261,18 @@ static void put_page(struct json_writer *w, const struct history_call *c)
     const struct history_query *q = c->query;
     const struct place *places = q->places.items;
     json_member_array(w, "events");
-    for (size_t i = 0; i < q->count; i++)
-        put_item(w, c->r, &q->items[i], &places);
+    for (size_t i = 0; i < q->count; i++) {
+        const struct history_event *e = &q->items[i].event;
+        // An earlier episode whose end was lost would otherwise be listed for every later range.
+        if (e->kind == HISTORY_FIRING && e->time < q->scan.filter.from && !e->other_time &&
+            !is_still_firing(c->r->am, e, c->r->x->mem))
+            places = places ? places + 1 : NULL;
+        else
+            put_item(w, c->r, &q->items[i], &places);
+    }
     json_array_end(w);
+    if (q->skipped_count > 0)
+        json_member_u64(w, "heartbeatsLeftOut", q->skipped_count);
     if (q->scan.state == SCAN_STOPPED)
         put_cursor(w, &q->scan.position);
 }
@@ -401,10 +423,13 @@ void api_get_history(struct web_request *r, UNUSED str id)
     c->put = put_page;
     q->limit = LIMIT_DEFAULT;
     q->wants_places = api_param_bool(&p, S("places"), false);
+    q->scan.visits_ongoing = api_param_bool(&p, S("ongoing"), false);
     q->scan.filter.to = TIME_MAX;
     if (read_filter(r->am, &p, q, &err) && read_kinds(&p, &q->scan.filter.kinds, &err) &&
         read_count(&p, "limit", HISTORY_PAGE_EVENTS_MAX, &q->limit, &err))
         read_cursor(&p, &q->scan.position, &err);
+    q->skips_heartbeats =
+        !api_param_bool(&p, S("heartbeats"), true) && !selects_by_name(&q->scan.filter);
     start(c, &err);
 }
 

@@ -525,6 +525,12 @@ struct history *history_new(const struct history_options *opt)
     return h;
 }
 
+void history_expect_file(struct history *h)
+{
+    if (!h->running) // otherwise the worker owns the database, and has already looked for its file
+        history_db_expect_file(h->db);
+}
+
 void history_close(struct history *h, file_done_fn *on_closed, void *owner)
 {
     struct err canceled = ERR_INIT;

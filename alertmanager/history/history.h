@@ -39,6 +39,8 @@ struct history_stats {
 };
 
 struct history *history_new(const struct history_options *opt);
+// Records a gap if the database does not exist yet. Call it before the event loop runs.
+void history_expect_file(struct history *h);
 // Writes what is queued and closes the database. on_closed is called within HISTORY_STOP_MAX. If it
 // gets an error, the worker is still waiting for the disk, and history_free must not be called.
 void history_close(struct history *h, file_done_fn *on_closed, void *owner);

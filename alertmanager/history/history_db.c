@@ -185,6 +185,11 @@ struct history_db *history_db_new(const struct history_db_options *opt)
     return db;
 }
 
+void history_db_expect_file(struct history_db *db)
+{
+    db->expects_file = true;
+}
+
 // The flush writes nothing after an error or a commit.
 static void roll_back(struct history_db *db)
 {
@@ -312,11 +317,13 @@ static void write_gaps(struct history_db *db, time_ns committed_until, bool is_j
         return;
     if (db->has_lost_file)
         history_db_note_gap(db, 0, db->now, S("damaged database"));
+    else if (db->has_missed_file)
+        history_db_note_gap(db, 0, db->now, S("missing database"));
     else if (!is_journal_whole)
         history_db_note_gap(db, committed_until, db->now, S("damaged journal"));
     else if (db->tail_loss.n > 0)
         history_db_note_gap(db, newest ?: db->now, db->now, db->tail_loss);
-    db->has_lost_file = false;
+    db->has_lost_file = db->has_missed_file = false;
     db->tail_loss = S("");
     history_db_replay(db, buf_str(&db->gaps));
     history_db_save(db, buf_str(&db->gaps));
@@ -379,6 +386,8 @@ void history_db_begin(struct history_db *db, time_ns now)
     bool is_first_use = db->now == 0;
     if (is_first_use && exists(db, FILE_WAL))
         db->tail_loss = S("unclean shutdown");
+    if (is_first_use && db->expects_file)
+        db->has_missed_file = !exists(db, FILE_MAIN);
     db->now = now;
     db->error_code = SQLITE_OK;
     if (is_removed(db)) {

@@ -50,6 +50,7 @@ struct history_db_status {
 };
 
 struct history_db *history_db_new(const struct history_db_options *opt); // opens nothing yet
+void history_db_expect_file(struct history_db *db); // a missing file at the first use is a gap
 void history_db_close(struct history_db *db);
 void history_db_free(struct history_db *db); // after history_db_close
 
@@ -112,6 +113,9 @@ struct history_scan {
     struct history_filter filter;
     struct history_position position; // the last event that was examined
     bool visits_spanning; // also visits the resolution of an episode that spans the whole range
+    // Also visits the starts of earlier episodes that last into the range, or have no recorded end.
+    // That reads the keys of all earlier events.
+    bool visits_ongoing;
     // Called for each matching event, which is borrowed. An alert's event has only its kind,
     // subject, times and the label alertname, until history_scan_complete. Returning false ends the
     // scan before this event.

@@ -49,6 +49,8 @@ struct history_db {
     uint64_t spare_bytes; // what the volume can spare for a copy of a file
     time_ns pruned_until; // the time of the newest event that the size limit has dropped
     bool has_lost_file;   // a damaged file was replaced, and no HISTORY_GAP event records that yet
+    bool expects_file;    // the server has other state from an earlier run
+    bool has_missed_file; // the expected file did not exist, and no gap records that yet
     str tail_loss; // why events after the newest stored one may be missing, until a gap says so
     bool has_unwritten; // the last write of local events has failed
     struct buf gaps;    // the length-prefixed HISTORY_GAP events that no commit has yet

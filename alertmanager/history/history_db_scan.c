@@ -283,8 +283,17 @@ struct wanted { // what the keys of a matching event have
     time_ns from, to;
 };
 
+static bool lasts_until(const struct history_row *row, time_ns time)
+{
+    if (row->at.kind == HISTORY_FIRING)
+        return row->other_time == 0 || row->other_time >= time;
+    return row->at.kind == HISTORY_FAILED && row->other_time >= time;
+}
+
 static bool may_match(const struct history_row *row, struct wanted wanted)
 {
+    if (row->at.time < wanted.from && !lasts_until(row, wanted.from))
+        return false;
     if (row->at.time >= wanted.to &&
         (row->at.kind != HISTORY_RESOLVED || row->other_time >= wanted.from))
         return false;
@@ -314,7 +323,7 @@ static bool visit_row(struct history_scan *scan, struct history_db *db,
 // last one. A visit may read other blocks, so the scan looks its own up again after each.
 static bool visit_range(struct history_scan *scan, struct history_db *db, struct wanted wanted)
 {
-    const time_ns from = scan->filter.from;
+    const time_ns from = scan->visits_ongoing ? TIME_MIN : scan->filter.from;
     while (scan->position.time >= from) {
         struct history_position before = scan->position;
         before.kind--;

@@ -11,6 +11,8 @@
 #include "base/text/codec/pb.h"
 
 #define FAILURE_UPDATE_EVERY DUR_SECONDS(10)
+// The peers get one alert within this time, and store that time only to the millisecond.
+#define SAME_ARRIVAL_WITHIN DUR_SECONDS(1)
 // The most earlier rows of the same subject that an event is compared with.
 #define CANDIDATES_MAX 64
 
@@ -190,14 +192,33 @@ static void write_episode(struct writer *w, struct history_event *e)
 
 // ---- other events ------------------------------------------------------------------------------
 
+// Of several alerts that inhibit, each peer names the one that it has got first. Only their names
+// are therefore compared.
+static str inhibitor_name(const struct history_event *e)
+{
+    return history_labels_value(e->inhibited_by, S("alertname"));
+}
+
 // Returns whether two HISTORY_MUTED events are duplicates. The same muting is reported by every
-// peer and every group, and again after each reload.
+// peer and every group, and again after each reload and restart.
 static bool is_same_muting(const struct history_event *a, const struct history_event *b)
 {
     const struct history_event *first = a->time <= b->time ? a : b, *second = first == a ? b : a;
-    return second->other_time <= first->time && str_eq(a->cause, b->cause) &&
-           str_eq(a->id, b->id) && str_eq(a->inhibited_by, b->inhibited_by) &&
-           str_eq(a->receiver, b->receiver) && str_eq(a->intervals, b->intervals);
+    bool is_one_episode = second->other_time <= add_saturated(first->time, SAME_ARRIVAL_WITHIN) ||
+                          (a->starts_at != 0 && a->starts_at == b->starts_at);
+    return is_one_episode && str_eq(a->cause, b->cause) && str_eq(a->id, b->id) &&
+           str_eq(inhibitor_name(a), inhibitor_name(b)) && str_eq(a->receiver, b->receiver) &&
+           str_eq(a->intervals, b->intervals);
+}
+
+// Returns whether two HISTORY_FAILED events are attempts to send one notification. Its idempotency
+// key changes when an alert resolves, but only a further firing alert makes it another page.
+static bool is_same_failure(const struct history_event *a, const struct history_event *b)
+{
+    const struct history_event *first = a->time <= b->time ? a : b, *second = first == a ? b : a;
+    bool has_no_further_alert = second->newest_start != 0 && second->newest_start <= first->time &&
+                                second->firing_count <= first->firing_count;
+    return str_eq(a->id, b->id) || (has_no_further_alert && str_eq(a->cause, b->cause));
 }
 
 static bool is_duplicate(const struct history_event *e, const struct history_event *known)
@@ -206,7 +227,7 @@ static bool is_duplicate(const struct history_event *e, const struct history_eve
         return is_same_muting(e, known);
     if (e->kind == HISTORY_ACK) // its record gets a later version whenever the alert returns
         return str_eq(e->id, known->id) && str_eq(e->outcome, known->outcome);
-    return e->kind == HISTORY_FAILED ? str_eq(e->id, known->id) : e->time == known->time;
+    return e->kind == HISTORY_FAILED ? is_same_failure(e, known) : e->time == known->time;
 }
 
 // Merges `known` into its duplicate `e`. Returns false if `e` adds nothing.
@@ -218,10 +239,14 @@ static bool merge_duplicate(struct history_event *e, const struct history_event 
     if (e->kind != HISTORY_FAILED)
         return is_earlier || (e->user.n > 0 && known->user.n == 0);
     bool is_later = e->other_time > add_saturated(known->other_time, FAILURE_UPDATE_EVERY);
-    time_ns first = MIN(e->time, known->time);
-    if (e->other_time < known->other_time)
+    // A failure has the alerts of its first attempt, and the result of its last attempt.
+    const struct history_event last = e->other_time < known->other_time ? *known : *e;
+    if (!is_earlier)
         *e = *known;
-    e->time = first;
+    e->other_time = last.other_time;
+    e->peer = last.peer;
+    e->outcome = last.outcome;
+    e->error = last.error;
     return is_earlier || is_later;
 }
 

@@ -86,6 +86,7 @@ static const struct field FIELDS[] = {
     [29] = FIELD(AS_COUNT, lost_count, "lost"),
     [30] = FIELD(AS_COUNT, changed_count, NULL),
     [31] = FIELD(AS_TEXT, role, "role"),
+    [32] = FIELD(AS_TIME, newest_start, NULL),
 };
 
 #define each_field(f)                                                                              \

@@ -24,7 +24,7 @@ enum history_kind {
     // For the next two kinds, the subject identifies the notification: it is the same for all
     // attempts to one destination until one succeeds.
     HISTORY_DELIVERED,
-    HISTORY_FAILED, // one event for all attempts with one idempotency key
+    HISTORY_FAILED, // one event for all attempts, until a further alert begins to fire
     HISTORY_SILENCE,
     HISTORY_GAP, // a peer has lost events
     HISTORY_KIND_END
@@ -70,6 +70,9 @@ struct history_event {
     str members;            // a notification's alerts, the changed ones first
     uint64_t changed_count; // among the members; recorded only if their names differ
     uint64_t firing_count, resolved_count, attempts;
+    // FAILED: when the newest of the unnotified alerts that still fire began to fire. It is
+    // TIME_MIN if there is no such alert.
+    time_ns newest_start;
     str inhibited_by; // the inhibiting alert's labels
     str intervals, matchers;
     str created_by, user, comment;
@@ -104,8 +107,8 @@ void history_event_encode(const struct history_event *e, struct buf *out);
 // Sets the members that the record has; texts point into the record. Returns false if it is
 // malformed.
 bool history_event_decode(str record, struct history_event *e);
-// Writes all members but subject, other_time, signature, members and changed_count into an open
-// JSON object.
+// Writes all members but subject, other_time, signature, members, changed_count and newest_start
+// into an open JSON object.
 void history_event_put_json(struct json_writer *w, const struct history_event *e);
 
 // ---- label sets: names and values, each with its length in front -------------------------------

@@ -32,6 +32,10 @@ static void add_place(struct history_query *q, struct history_db *db, uint64_t f
 static bool add_to_page(struct history_scan *scan, struct history_db *db, struct history_event *e)
 {
     struct history_query *q = query_of(scan);
+    if (q->skips_heartbeats && history_event_is_heartbeat(e)) {
+        q->skipped_count++;
+        return true;
+    }
     if (q->count == q->limit || q->page_bytes > HISTORY_PAGE_BYTES_MAX)
         return false;
     size_t used_before = q->mem.used_bytes;

@@ -33,6 +33,8 @@ struct history_query {
     // known, in the order of the items.
     bool wants_places;
     VEC(struct place) places;
+    bool skips_heartbeats; // see history_event_is_heartbeat
+    uint64_t skipped_count;
 
     // It reads a page of alerts if lists_alerts is set, and counts the gaps in gap_count.
     bool lists_alerts;

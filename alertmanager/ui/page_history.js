@@ -16,7 +16,8 @@ import { historyCaveats, timeline } from "./timeline.js";
 const PAGE_EVENTS = 200, NOISIEST = 20;
 const SUMMARY_REST_FACTOR = 10; // a summary reads its whole range, so a slow one is refreshed less often
 
-const KINDS = [["All", ""], ["Notifications", "delivered,failed"], ["Failures", "failed"], ["Alerts", "firing,resolved"],
+const ALERT_KINDS = "firing,resolved";
+const KINDS = [["All", ""], ["Notifications", "delivered,failed"], ["Failures", "failed"], ["Alerts", ALERT_KINDS],
     ["Suppressed", "muted"], ["Acknowledgements and silences", "acknowledgement,silence"]];
 
 export class HistoryPage {
@@ -34,7 +35,8 @@ export class HistoryPage {
     // Gaps are shown with every kind: they say what the list may lack.
     events = new Remote(async () => {
         const { query } = this, kind = query.kind && query.kind + ",gap";
-        return { query, ...await api.history({ ...query, kind }, resolveRange(query), PAGE_EVENTS) };
+        const more = [["heartbeats", false], ["ongoing", query.kind === ALERT_KINDS]];
+        return { query, ...await api.history({ ...query, kind }, resolveRange(query), PAGE_EVENTS, more) };
     });
     summary = new Remote(async () => {
         const { query } = this, range = resolveRange(query), began = Date.now();
@@ -92,7 +94,11 @@ export class HistoryPage {
             h("p.pills", { role: "group", "aria-label": "Kinds of events" },
                 KINDS.map(([text, kind]) => button(text, () => this.change({ kind }), { "aria-pressed": kind === this.query.kind }))),
             value && (!problem || value.query === this.query) && [
-                value.events.length ? timeline(value.events) : h("p.soft", null, "No such events are recorded in this range."),
+                value.heartbeatsLeftOut && h("p.soft", null,
+                    `The repeats of heartbeats are left out (${figure(value.heartbeatsLeftOut)}). `,
+                    "To list them, filter by their alert's name or their receiver."),
+                value.events.length ? timeline(value.events)
+                    : !value.heartbeatsLeftOut && h("p.soft", null, "No such events are recorded in this range."),
                 this.viewPager(value.next)]);
     }
 

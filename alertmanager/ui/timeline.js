@@ -45,10 +45,16 @@ export const episodeOutcome = (e) => (e.resolvedAt ? `${e.outcome} after ${betwe
 /** The server classifies the alert of a `firing` event. @param {HistoryEvent} e */
 const severityOf = (e) => e.severity ?? "other";
 
+/** An escalation or a fallback is the first notification only of its own receiver. @param {HistoryEvent} e */
+function reason({ role = "direct", cause = "" }) {
+    const words = CAUSES[cause] ?? cause;
+    return role === "direct" ? words : cause === "first notification" ? role : `${role}, ${words}`;
+}
+
 /** @param {HistoryEvent} e */
 const notificationDetails = (e) => [
     joined([e.firing ? `${figure(e.firing)} firing` : "", e.resolved ? `${figure(e.resolved)} resolved` : ""], ", "),
-    CAUSES[e.cause ?? ""] ?? e.cause, e.integration, e.peer && "sent by " + e.peer];
+    reason(e), e.integration, e.peer && "sent by " + e.peer];
 
 /** @type {{ [kind: string]: (e: HistoryEvent) => Wording }} */
 const WORDINGS = {
@@ -124,7 +130,8 @@ function viewRun(run, isOfOneAlert) {
         h("summary", null, h("b", null, title), " ",
             !isOfOneAlert && alertName({ labels: Object.fromEntries(shared), place: placeOf(newest) }) + " ",
             h("span.chip", null, `${figure(run.length)} ×`),
-            moment(newest.time) - moment(oldest.time) >= MINUTE && ` over ${between(oldest.time, newest.time)}`),
+            moment(newest.time) - moment(oldest.time) >= MINUTE && ` over ${between(oldest.time, newest.time)}`,
+            newest.integration && h("span.soft", null, " · " + reason(newest))),
         h("ol", null, run.map((e) => viewEvent(e, isOfOneAlert)))));
 }
 
@@ -137,7 +144,7 @@ export function foldRuns(events) {
     const runs = [];
     events.forEach((e, i) => {
         const key = JSON.stringify([e.kind, e.kind === "firing" || e.outcome, e.cause, e.labels?.alertname, e.receiver, e.integration,
-            severityOf(e), author(e), Boolean(e.deliveredAt), e.kind === "gap" && i]);
+            e.role, severityOf(e), author(e), Boolean(e.deliveredAt), e.kind === "gap" && i]);
         const run = open.get(key) ?? [], last = run.at(-1);
         runs[i] = last && (last === events[i - 1] || moment(last.time) - moment(e.time) <= RUN_GAP_MS) ? run : [];
         runs[i].push(e);

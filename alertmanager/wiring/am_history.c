@@ -37,6 +37,13 @@ void am_history_start(struct am *am)
     });
 }
 
+void am_history_loaded_state(struct am *am, const struct journal_report *report)
+{
+    if (am->history && am->opt.has_real_files &&
+        report->snapshot_records + report->journal_records > 0)
+        history_expect_file(am->history->store);
+}
+
 static void broadcast(void *owner, str records)
 {
     channel_broadcast(((struct am_history *)owner)->channel, records);
@@ -322,6 +329,16 @@ static str role_of(const struct notify_group *group)
     return group->put_fallback_reason ? S("fallback") : S("escalation");
 }
 
+static time_ns newest_start_of(const struct notify_alerts *alerts)
+{
+    time_ns newest = TIME_MIN;
+    for (size_t i = 0; i < alerts->count; i++) {
+        if (alerts->items[i].role == ROLE_NEW_FIRING)
+            newest = MAX(newest, alerts->items[i].changed_at);
+    }
+    return newest;
+}
+
 void am_history_attempt(struct am *am, const struct attempt_report *report)
 {
     const struct notify_result *result = report->result;
@@ -348,6 +365,7 @@ void am_history_attempt(struct am *am, const struct attempt_report *report)
         e.outcome = am->shadow ? S("not sent") : S("");
     } else {
         e.other_time = e.time;
+        e.newest_start = newest_start_of(report->alerts);
         e.error = err_str(&result->err);
         e.outcome = result->has_no_response ? S("no response")
                     : result->may_retry     ? S("retryable")

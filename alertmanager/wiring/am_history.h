@@ -17,6 +17,9 @@ struct am_history {
 void am_history_start(struct am *am); // before the alerts are restored
 void am_history_join(struct am *am);  // before cluster_join
 void am_history_free(struct am *am);
+// Reports a store that was loaded during the start. If it has records of an earlier run, a missing
+// history is a gap.
+void am_history_loaded_state(struct am *am, const struct journal_report *report);
 
 void am_history_episode(struct am *am, struct alert *a, struct alert_episode episode);
 // Implements alert_replication_options.on_peer_episode. `owner` is the struct am.

@@ -290,6 +290,7 @@ static void open_alert_log(struct am *am, const struct config *config)
                   LOG_ERR(&err));
     else
         log_damage(am, AM_STORE_ALERTS, &report);
+    am_history_loaded_state(am, &report);
 }
 
 void am_stores_open_ledger(struct am *am)
@@ -306,6 +307,7 @@ void am_stores_open_ledger(struct am *am)
     }
     ledger_gc(&am->ledger); // drops the groups that resolved before a long downtime
     log_damage(am, AM_STORE_LEDGER, &report);
+    am_history_loaded_state(am, &report);
     add_store(am, AM_STORE_LEDGER, ledger_file_stats(am->stores.ledger_file));
 }
 

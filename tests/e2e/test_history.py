@@ -224,6 +224,19 @@ class History(OnCall):
         self.assertEqual([e["cause"] for e in self.events(am, to="1h", limit=1)], ["damaged database"])
         self.assertEqual(self.history(am, "/summary", to="1h")["gaps"], 1)
 
+    def test_a_restore_without_the_history_is_a_gap(self):
+        am = self.single(self.quiet_config())
+        self.fire(am, "h1")
+        self.expect_kinds([am], ["firing", "delivered"])
+        during = time.time()
+        am.stop()
+        for entry in os.scandir(am.data):
+            if entry.name.startswith("history."):
+                os.unlink(entry)
+        self.assertEqual([e["cause"] for e in self.events(am.start(), to=during)], ["missing database"])
+        am.stop()
+        self.assertEqual(len(self.events(am.start(), kind="gap")), 1)
+
     def test_a_database_that_is_replaced_by_a_copy(self):
         am = self.single(self.quiet_config())
         self.fire(am, "h1")

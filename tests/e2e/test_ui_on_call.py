@@ -9,7 +9,7 @@ import time
 import unittest
 
 import browser
-from harness import Process, alert, holds, request, wait_for
+from harness import Process, alert, holds, request, rfc3339, wait_for
 from on_call import FLAGS, OnCall, hosts
 from test_acknowledgements import LOGIN, USERS
 
@@ -288,6 +288,31 @@ class UiOnCall(OnCall):
         page.click("24 h")
         page.click("Noisiest")
         page.wait("/Disk\\s+250\\s/.test(document.querySelector('.noisiest').innerText)")
+
+    def test_the_timeline_of_an_outage(self):
+        am = self.single(self.config(repeat="1s", escalate_after="1s"))
+        self.fire(am, "h1")
+        self.fire(am, "h2", name="Watchdog")
+        self.sink.wait(3, name="Watchdog")
+        page = self.open(am, "#/history")
+        page.wait("/1 firing · escalation · webhook/.test(document.querySelector('.timeline')?.innerText)")
+        page.wait("/repeats of heartbeats are left out/.test(document.querySelector('.timeline').innerText)")
+        page.go(f"http://{am.address}/#/history?filter={{alertname=Watchdog}}")
+        page.wait_gone("left out")
+        page.wait_text("repeat", ".timeline")
+        page.go(f"http://{am.address}/#/history?from={rfc3339(-1)}&to={rfc3339()}")
+        page.click("Alerts", ".timeline")
+        page.wait_text("still firing", ".timeline")
+
+    def test_folded_pages_and_resolutions_look_different(self):
+        am = self.single(self.quiet_config(routes=[{"matchers": ["alertname=Each"], "group_by": ["host"]}]))
+        self.fire(am, "h1", "h2", "h3", name="Each")
+        self.sink.wait(3, status="firing")
+        self.resolve(am, "h1", "h2", "h3")
+        self.sink.wait(3, status="resolved")
+        page = self.open(am, "#/history?kind=delivered,failed")
+        for cause in "first notification", "all alerts resolved":
+            page.wait(f"[...document.querySelectorAll('.timeline summary')].some((s) => /3 ×.*{cause}/s.test(s.innerText))")
 
     def test_without_the_history(self):
         am = self.single(flags=["--history.retention=0"])

@@ -183,6 +183,8 @@ paths:
         - {$ref: '#/components/parameters/limit'}
         - {$ref: '#/components/parameters/cursor'}
         - {$ref: '#/components/parameters/places'}
+        - {$ref: '#/components/parameters/heartbeats'}
+        - {$ref: '#/components/parameters/ongoing'}
       responses:
         '200': {description: A page of events., content: {application/json: {schema: {$ref: '#/components/schemas/HistoryPage'}}}}
         '400': {description: A parameter is invalid., content: {application/json: {schema: {type: string}}}}
@@ -450,6 +452,8 @@ components:
     kind: {name: kind, in: query, description: Comma-separated kinds of events; all by default., schema: {type: string}}
     limit: {name: limit, in: query, description: 'Events per page, at most 1000.', schema: {type: integer, default: 100}}
     cursor: {name: cursor, in: query, description: The value of next in the previous page., schema: {type: string}}
+    heartbeats: {name: heartbeats, in: query, description: 'If false, leave out the delivered repeats of alerts such as Watchdog, unless the request selects an alert name, a fingerprint or a receiver.', schema: {type: boolean, default: true}}
+    ongoing: {name: ongoing, in: query, description: Also list the firing events of episodes that began before the range and last into it., schema: {type: boolean, default: false}}
     places: {name: places, in: query, description: Add the member place to each alert., schema: {type: boolean, default: false}}
     top: {name: top, in: query, description: 'Names per list, at most 100.', schema: {type: integer, default: 10}}
     buckets: {name: buckets, in: query, description: 'Number of equal parts of the range, at most 1440.', schema: {type: integer, default: 48}}
@@ -710,6 +714,7 @@ components:
       required: [events, status]
       properties:
         events: {type: array, items: {$ref: '#/components/schemas/HistoryEvent'}, description: Newest first.}
+        heartbeatsLeftOut: {type: integer, description: 'Number of repeats that heartbeats=false has left out of this page, if any.'}
         next: {type: string, description: 'Cursor of the next page, if there may be one.'}
         status: {$ref: '#/components/schemas/HistoryStatus'}
     HistoryAlerts:
@@ -748,7 +753,8 @@ components:
           type: string
           description: For an episode firing, resolved, expired or unknown. For a failure retryable, permanent or no response. For an acknowledgement acknowledged or undone. For a silence saved or expired. For a shadow's notification not sent.
         cause: {type: string, description: 'Why the alert was muted, the notification was sent, or events were lost.'}
-        id: {type: string, description: 'ID of the silence or acknowledgement, or the notification''s idempotency key.'}
+        role: {type: string, enum: [direct, escalation, fallback], description: Role of the notification's route. Absent if it was not recorded.}
+        id: {type: string, description: 'ID of the silence or acknowledgement, or the notification''s idempotency key. A failure has the key of its first attempt.'}
         startsAt: {type: string, format: date-time}
         endsAt: {type: string, format: date-time}
         firedAt: {type: string, format: date-time, description: When the episode that resolved had begun.}

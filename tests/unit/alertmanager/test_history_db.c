@@ -217,6 +217,73 @@ static void a_muting_counts_once_per_episode_and_cause(UNUSED void **state)
     peer_done(&p);
 }
 
+static void a_muting_counts_once_although_the_peers_saw_it_differently(UNUSED void **state)
+{
+    const time_ns at = NOW - DUR_DAYS(20);
+    const struct {
+        dur_ns arrived_after, starts_after;
+        const char *source_name, *source_host;
+        size_t count;
+    } seen[] = {
+        {0, 0, "A", "1", 1},
+        {DUR_MS(20), DUR_MS(20), "A", "1", 1}, // another peer gets the alert a moment later
+        {DUR_DAYS(1), 0, "A", "1", 1},         // a peer has restarted without its alerts
+        {0, 0, "A", "2", 1},                   // a peer has found another source first
+        {0, 0, "B", "1", 2},
+        {DUR_DAYS(2), DUR_DAYS(2), "A", "1", 3},
+    };
+    defer(arena_done) struct arena mem = {0};
+    struct peer p;
+    struct collector muted;
+    peer_init(&p, 1);
+    for (size_t i = 0; i < ARRAY_LEN(seen); i++) {
+        struct history_labels_writer source = {.mem = &mem};
+        history_labels_add(&source, S("alertname"), str_c(seen[i].source_name));
+        history_labels_add(&source, S("host"), str_c(seen[i].source_host));
+        put(&p, (struct history_event){.kind = HISTORY_MUTED,
+                                       .subject = 1,
+                                       .time = at + seen[i].arrived_after + (dur_ns)i,
+                                       .other_time = at + seen[i].arrived_after,
+                                       .starts_at = at + seen[i].starts_after,
+                                       .inhibited_by = buf_str(&source.out)});
+        find(&p, HISTORY_MUTED, &muted);
+        assert_int_equal(muted.count, seen[i].count);
+    }
+    peer_done(&p);
+}
+
+// A peer of an earlier release does not record newest_start.
+static void failures_with_two_keys_merge_only_if_no_alert_is_new(UNUSED void **state)
+{
+    const time_ns at = NOW - DUR_HOURS(1);
+    const struct {
+        time_ns newest_start;
+        size_t count;
+    } seen[] = {{at - 1, 1}, {TIME_MIN, 1}, {at + 1, 2}, {0, 2}};
+    for (size_t i = 0; i < ARRAY_LEN(seen); i++) {
+        struct peer peers[2];
+        struct collector failed;
+        for (size_t k = 0; k < 2; k++) {
+            peer_init(&peers[k], k);
+            put(&peers[k], (struct history_event){.kind = HISTORY_FAILED,
+                                                  .subject = 7,
+                                                  .time = k ? NOW : at,
+                                                  .other_time = k ? NOW : at,
+                                                  .id = k ? S("second") : S("first"),
+                                                  .newest_start = k ? seen[i].newest_start : at});
+        }
+        pull(&peers[0], &peers[1]);
+        pull(&peers[1], &peers[0]);
+        assert_false(pull(&peers[0], &peers[1]));
+        for (size_t k = 0; k < 2; k++) {
+            find(&peers[k], HISTORY_FAILED, &failed);
+            assert_int_equal(failed.count, seen[i].count);
+            assert_int_equal(failed.found[0].other_time, NOW);
+            peer_done(&peers[k]);
+        }
+    }
+}
+
 static void old_events_are_pruned_and_no_peer_brings_them_back(UNUSED void **state)
 {
     struct peer a, b;
@@ -804,6 +871,8 @@ int test_history_db(void)
         cmocka_unit_test(peers_agree_on_each_episode_once),
         cmocka_unit_test(a_missed_resolution_does_not_join_two_outages),
         cmocka_unit_test(a_muting_counts_once_per_episode_and_cause),
+        cmocka_unit_test(a_muting_counts_once_although_the_peers_saw_it_differently),
+        cmocka_unit_test(failures_with_two_keys_merge_only_if_no_alert_is_new),
         cmocka_unit_test(old_events_are_pruned_and_no_peer_brings_them_back),
         cmocka_unit_test(old_events_are_pruned_together),
         cmocka_unit_test(a_batch_keeps_the_order_of_each_alert),
