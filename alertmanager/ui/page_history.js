@@ -94,7 +94,7 @@ export class HistoryPage {
             h("p.pills", { role: "group", "aria-label": "Kinds of events" },
                 KINDS.map(([text, kind]) => button(text, () => this.change({ kind }), { "aria-pressed": kind === this.query.kind }))),
             value && (!problem || value.query === this.query) && [
-                value.heartbeatsLeftOut && h("p.soft", null,
+                value.heartbeatsLeftOut !== undefined && h("p.soft", null,
                     `The repeats of heartbeats are left out (${figure(value.heartbeatsLeftOut)}). `,
                     "To list them, filter by their alert's name or their receiver."),
                 value.events.length ? timeline(value.events)
