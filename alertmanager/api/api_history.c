@@ -100,18 +100,6 @@ static bool read_filter(struct am *am, const struct url_params *p, struct histor
            api_param_matchers(am, p, S("filter"), &q->mem, &f->matchers, err);
 }
 
-// Returns whether the filter asks for certain alerts or receivers, which may be a heartbeat's.
-static bool selects_by_name(const struct history_filter *f)
-{
-    for (size_t i = 0; i < f->matchers.count; i++) {
-        const struct matcher *m = &f->matchers.items[i];
-        if ((m->op == MATCH_EQ || m->op == MATCH_RE) &&
-            (str_eq(m->name, S("alertname")) || str_eq(m->name, S("receiver"))))
-            return true;
-    }
-    return f->receiver.n > 0 || f->has_fingerprint;
-}
-
 static void put_cursor(struct json_writer *w, const struct history_position *at)
 {
     defer(buf_done) struct buf bytes = {0}, text = {0};
@@ -428,8 +416,8 @@ void api_get_history(struct web_request *r, UNUSED str id)
     if (read_filter(r->am, &p, q, &err) && read_kinds(&p, &q->scan.filter.kinds, &err) &&
         read_count(&p, "limit", HISTORY_PAGE_EVENTS_MAX, &q->limit, &err))
         read_cursor(&p, &q->scan.position, &err);
-    q->skips_heartbeats =
-        !api_param_bool(&p, S("heartbeats"), true) && !selects_by_name(&q->scan.filter);
+    q->skips_heartbeats = !api_param_bool(&p, S("heartbeats"), true) &&
+                          !history_filter_selects_by_name(&q->scan.filter);
     start(c, &err);
 }
 

@@ -108,6 +108,9 @@ struct history_filter {
     str receiver; // if set, only this receiver's notifications match
 };
 
+// Returns whether the filter asks for certain alerts or receivers, which may be a heartbeat's.
+bool history_filter_selects_by_name(const struct history_filter *f);
+
 // Visits the matching events, newest first, in slices between which the database may change.
 struct history_scan {
     struct history_filter filter;

@@ -431,6 +431,17 @@ time_ns history_scan_acknowledged_at(struct history_scan *scan, struct history_d
     return first < scan->filter.to ? first : 0;
 }
 
+bool history_filter_selects_by_name(const struct history_filter *f)
+{
+    for (size_t i = 0; i < f->matchers.count; i++) {
+        const struct matcher *m = &f->matchers.items[i];
+        if ((m->op == MATCH_EQ || m->op == MATCH_RE) &&
+            (str_eq(m->name, S("alertname")) || str_eq(m->name, S("receiver"))))
+            return true;
+    }
+    return f->receiver.n > 0 || f->has_fingerprint;
+}
+
 void history_scan_done(struct history_scan *scan)
 {
     matchers_done(&scan->filter.matchers);

@@ -256,18 +256,6 @@ static void add_notification(struct history_summary *s, struct history_db *db,
 
 // ---- the summary -------------------------------------------------------------------------------
 
-// Returns whether the filter asks for certain alerts or receivers by their names.
-static bool selects_by_name(const struct history_filter *f)
-{
-    for (size_t i = 0; i < f->matchers.count; i++) {
-        const struct matcher *m = &f->matchers.items[i];
-        if ((m->op == MATCH_EQ || m->op == MATCH_RE) &&
-            (str_eq(m->name, S("alertname")) || str_eq(m->name, S("receiver"))))
-            return true;
-    }
-    return f->receiver.n > 0 || f->has_fingerprint;
-}
-
 void history_summary_init(struct history_summary *s, struct history_scan *scan, size_t bucket_count,
                           uint64_t seed)
 {
@@ -275,7 +263,7 @@ void history_summary_init(struct history_summary *s, struct history_scan *scan, 
     s->seed = seed;
     s->bucket_count = bucket_count;
     s->buckets = arena_array(&s->mem, struct history_bucket, bucket_count + 1);
-    s->keeps_heartbeats = selects_by_name(&scan->filter);
+    s->keeps_heartbeats = history_filter_selects_by_name(&scan->filter);
     list_init(&s->open_order);
     scan->visits_spanning = true;
     scan->filter.kinds = HISTORY_KIND_BIT(HISTORY_FIRING) | HISTORY_KIND_BIT(HISTORY_RESOLVED) |
