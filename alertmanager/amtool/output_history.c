@@ -295,15 +295,15 @@ static void put_seconds_cell(struct buf *text, const json *row, const char *name
         buf_put_c(text, '-');
 }
 
-static void put_noisiest(struct buf *out, const struct output *o, str titles, const json *list)
+static void put_noisiest(struct buf *out, const struct output *o, const json *list, bool is_alerts)
 {
     defer(buf_done) struct buf text = {0};
-    buf_put(&text, titles);
+    buf_put(&text, is_alerts ? S("Alertname\tEpisodes\tFired For") : S("Receiver"));
     buf_put(&text,
             S("\tDelivered\tFailed\tPages\tRepeats\tNight\tAcked\tTime To Ack\tEscalations\n"));
     json_each (v, list) {
         cell_put_data(&text, o, member_text(v, "name"));
-        if (member(v, "episodes")) {
+        if (is_alerts) {
             put_count_cell(&text, v, "episodes");
             put_seconds_cell(&text, v, "firingSeconds");
         }
@@ -329,9 +329,9 @@ void output_summary(struct buf *out, struct output o, const json *summary, str z
         return;
     }
     o.escapes_controls = true;
-    put_noisiest(out, &o, S("Alertname\tEpisodes\tFired For"), member(summary, "alerts"));
+    put_noisiest(out, &o, member(summary, "alerts"), true);
     buf_put_c(out, '\n');
-    put_noisiest(out, &o, S("Receiver"), member(summary, "receivers"));
+    put_noisiest(out, &o, member(summary, "receivers"), false);
     buf_put_c(out, '\n');
     output_summary_notes(out, summary, zone);
 }

@@ -17,8 +17,10 @@ static uint64_t whole_seconds(double ns)
     return (uint64_t)(MAX(ns, 0.0) / 1e9);
 }
 
-static struct figures figures_of(const struct history_name *n)
+static struct figures figures_of(const struct history_summary *s, const struct history_name *n)
 {
+    // The start and the end of an alert have no receiver, so a filter for one leaves them out.
+    const bool has_episodes = s->scan->filter.receiver.n == 0;
     const size_t acks = n->ack_delays.count;
     const dur_ns *delays = n->ack_delays.items;
     double median = 0, mean = 0, max = 0;
@@ -31,8 +33,8 @@ static struct figures figures_of(const struct history_name *n)
         max = (double)delays[acks - 1];
     }
     return (struct figures){{
-        {"episodes", n->episodes, true},
-        {"firingSeconds", whole_seconds((double)n->firing_ns), true},
+        {"episodes", n->episodes, has_episodes},
+        {"firingSeconds", whole_seconds((double)n->firing_ns), has_episodes},
         {"delivered", n->delivered, true},
         {"failed", n->failed, true},
         {"pages", n->pages, true},
@@ -81,7 +83,7 @@ static void put_table(struct json_writer *w, const char *key, const struct histo
     const struct history_name **rows = noisiest_first(table, &mem);
     json_member_array(w, key);
     for (size_t row = 0; row < MIN((size_t)table->count, top); row++) {
-        const struct figures f = figures_of(rows[row]);
+        const struct figures f = figures_of(s, rows[row]);
         json_object_begin(w);
         json_member_str(w, "name", rows[row]->name);
         for (size_t i = first_figure(s, table); i < FIGURE_COUNT; i++) {
@@ -140,13 +142,13 @@ void history_report_put_csv(struct buf *out, const struct history_summary *s,
 {
     defer(arena_done) struct arena mem = {0};
     const struct history_name **rows = noisiest_first(table, &mem);
-    struct figures f = figures_of(&(struct history_name){0});
+    struct figures f = figures_of(s, &(struct history_name){0});
     buf_put(out, S("name"));
     for (size_t i = first_figure(s, table); i < FIGURE_COUNT; i++)
         buf_printf(out, ",%s", f.items[i].name);
     buf_put(out, S("\r\n"));
     for (size_t row = 0; row < table->count; row++) {
-        f = figures_of(rows[row]);
+        f = figures_of(s, rows[row]);
         put_text_cell(out, rows[row]->name);
         for (size_t i = first_figure(s, table); i < FIGURE_COUNT; i++) {
             buf_put_c(out, ',');

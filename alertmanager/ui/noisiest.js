@@ -51,7 +51,8 @@ export function noisiest(summary, query) {
     const link = (name, changes) => h("a", { href: historyLink({ ...query, view: "", cursor: "", ...changes }) }, name);
     const alerts = summary.alerts.map((a) => [
         link(a.name, { matchers: withMatchers(query.matchers, [{ name: "alertname", op: "=", value: a.name }]) }),
-        figure(a.episodes ?? 0), a.firingSeconds ? span(a.firingSeconds * 1000) : "–", ...cells(a)]);
+        a.episodes === undefined ? "–" : figure(a.episodes),
+        a.firingSeconds ? span(a.firingSeconds * 1000) : "–", ...cells(a)]);
     const receivers = summary.receivers.map((r) => [link(r.name, { receiver: r.name }), ...cells(r)]);
     /** @param {string} name @param {string[]} titles @param {Parameters<typeof table>[1]} rows */
     const ranking = (name, titles, rows) => h("section.panel", null,

@@ -86,6 +86,8 @@ class History(OnCall):
         summary = self.history(am, "/summary")
         self.assertEqual(totals(summary["receivers"]), [("team", 1, 1, 1)])
         self.assertEqual([(a["name"], a["episodes"]) for a in summary["alerts"]], [("Down", 1)])
+        of_team, = self.history(am, "/summary", receiver="team")["alerts"]
+        self.assertEqual((of_team["pages"], of_team.get("episodes")), (1, None))
 
     def one_group(self, repeat):
         return self.single(f"""

@@ -112,8 +112,8 @@ void reach_report_nobody(struct reach *r, const struct reach_rule *rule, struct 
     if (f->node)
         return;
     f->node = last->route->node;
-    f->message = arena_printf(r->mem, "nobody is notified about alerts%s%.*s",
-                              labels.n ? " with " : "", STR(labels));
+    f->message = arena_printf(r->mem, "nobody is notified about %s%.*s",
+                              labels.n ? "alerts with " : "the alerts of these rules", STR(labels));
     struct buf note = {.mem = r->mem};
     buf_put(&note, S("they end at "));
     route_report_put(&note, last->route);

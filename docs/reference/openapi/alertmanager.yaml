@@ -837,8 +837,8 @@ components:
       required: [name, delivered, failed, pages, repeats, nightPages, acknowledgeable, acknowledged]
       properties:
         name: {type: string}
-        episodes: {type: integer, description: Only for alerts.}
-        firingSeconds: {type: integer, description: Only for alerts. It includes those that still fire.}
+        episodes: {type: integer, description: "Only for alerts, and not with `receiver`."}
+        firingSeconds: {type: integer, description: Present with episodes. It includes those that still fire.}
         delivered: {type: integer}
         pages: {type: integer, description: Delivered notifications that were not sent for a resolution. A receiver's integrations count once.}
         repeats: {type: integer, description: Pages that were sent because repeat_interval had passed.}
