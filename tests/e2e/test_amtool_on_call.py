@@ -54,8 +54,8 @@ class AmtoolOnCall(OnCall):
         self.assertIn('Down{host="h1"}: undone; by lead', table)
         self.assertIn('firing Down{host="h2"}', self.amtool("-o", "extended", "history", "--kind=delivered"))
         self.assertEqual(json.loads(self.amtool("-o", "json", "history", "host=h1")), self.events(self.am, filter="host=h1"))
-        self.assertRegex(self.amtool("history", "summary"), r"(?s)\nDown +2 .*\nteam +\d +1 +\d\n")
-        self.assertIn("does not keep events from before", self.run_amtool("history", "--from=31d").stderr)
+        self.assertRegex(self.amtool("history", "summary"), r"(?s)\nDown +2 .*\nteam +\d +1 +\d +0 ")
+        self.assertIn("does not keep events from before", self.run_amtool("history", "--from=63d").stderr)
 
     def test_why_and_history_name_the_inhibitor(self):
         self.am = self.single(self.config(repeat="1h", escalate_after="1h", inhibit_rules=[

@@ -245,6 +245,8 @@ class Guides(unittest.TestCase):
 
     def test_routing_tests_in_ci(self):
         self.save_files("config-tests.md")
+        os.mkdir(self.world.folder + "/rules")
+        self.world.write("rules/hosts.yml", blocks("config-tests.md", "yaml")[-1].replace("pgae", "page"))
         self.assertIn("SUCCESS: 4 tests", self.shell(blocks("config-tests.md", "sh")[0]))
 
     @unittest.skipUnless(shutil.which("prometheus"), "prometheus is not installed")

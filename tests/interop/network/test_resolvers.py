@@ -175,7 +175,10 @@ def observe_files(side, setups):
     outcomes = {}
     with name_server([ZONE]):
         for setup in setups:
-            outcomes |= notify(side, {setup.name: setup.given[0]}, with_files(side.world, **setup.given[1]))
+            prefix = with_files(side.world, **setup.given[1])
+            if setup.given[0] == "localhost":  # c-ares 1.18 leaks that name if the hosts file lacks it
+                prefix = ["env", "LSAN_OPTIONS=suppressions=" + side.world.write("leaks", "leak:libcares.so\n"), *prefix]
+            outcomes |= notify(side, {setup.name: setup.given[0]}, prefix)
     return outcomes
 
 
