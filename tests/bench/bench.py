@@ -19,6 +19,7 @@ import time
 import harness
 import limits
 import loads_alertmanager  # noqa: F401 (adds to LOADS)
+import loads_alertmanager_jobs  # noqa: F401
 import loads_chain  # noqa: F401
 import loads_disk  # noqa: F401
 import loads_large_site  # noqa: F401

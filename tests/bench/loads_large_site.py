@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a large site does every day, at the usual size and at ten times that."""
 
+import base64
 import functools
 import json
+import os
 import pathlib
 import time
 
@@ -76,6 +78,18 @@ def added_receiver(t: Trial) -> None:
                   max(turn_quantile(1, {}, turns(am.address)) for am in peers) * 1e3)
         for am in peers:
             am.kill()
+
+
+@load("alertmanager/edit-with-key")
+def added_receiver_with_key(t: Trial) -> None:
+    """The same with a gossip key, which upstream does not have."""
+    address = Stub(t.world).address
+    key = t.world.write("gossip.keys", base64.b64encode(os.urandom(32)).decode())
+    peers = cluster_of_three(t, teams_config(range(1_000), address), flags=[f"--cluster.encryption-key-file={key}"] * (not t.peer))
+    for am in peers:
+        am.post_alerts([{"labels": {"alertname": "Down", "team": str(i)}} for i in range(1_000)])
+    cpu = whole_cpu_of(peers, functools.partial(roll_out, t, peers, teams_config(range(-1, 1_000), address)))
+    t.add("CPU of a peer for the first receiver added to 1,000", "s", cpu / len(peers), ratio_most=0.5)
 
 
 @load("alertmanager/overlay", has_peer=False, is_long=True, has_baseline=False)
