@@ -4,6 +4,7 @@
 #include "base/text/unicode.h"
 #include "notify/integrations/common/chat.h"
 #include "notify/integrations/common/endpoint.h"
+#include "notify/templates/fit.h"
 
 #define TITLE_RUNES_MAX 1024
 

@@ -4,6 +4,7 @@
 #include "notify/integrations/common/chat.h"
 #include "notify/integrations/common/response.h"
 #include "notify/integrations/slack_blocks.h"
+#include "notify/templates/fit.h"
 
 #define TITLE_RUNES_MAX 1024
 #define POST_METHOD     S("/chat.postMessage")

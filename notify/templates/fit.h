@@ -3,8 +3,8 @@
 //
 // A text that is too long is rendered again with fewer alerts, and ends with the number that were
 // left out. Alerts that are not new to the destination are left out first. Markup and alerts thus
-// stay intact; the text itself is cut only if a single alert is too long. This costs about as much
-// as rendering the whole text twice.
+// stay intact; the text itself is cut only if a single alert is too long. The cost follows the
+// limit, and not the size of the group.
 #pragma once
 #include "notify/templates/texts.h"
 
@@ -16,6 +16,10 @@ struct fit {
     bool is_html;      // render with the HTML engine
     bool may_be_empty; // another field of the message describes the alerts
 };
+
+// Renders the text for a service without a limit. Alerts are left out only if the whole text
+// exceeds the limits of templates, or the memory budget.
+str text_main(const struct texts *t, const char *field, str text);
 
 // Like text_main, within the limit. An empty result is also replaced by the fallback text, unless
 // fit->may_be_empty is set.

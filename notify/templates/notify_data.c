@@ -144,6 +144,7 @@ struct rendering {
     const struct tpldata *data;
     struct arena *mem;
     str text;
+    bool *ret_is_long; // may be NULL; set if the output has passed its limit
 };
 
 // Renders with an output limit of bytes_max. A failure leaves nothing allocated in the arena.
@@ -167,6 +168,8 @@ static bool render_within(const struct rendering *r, size_t bytes_max, str *ret,
     bool ok = r->cache ? tplcache_render(r->cache, r->text, &run, &out, err)
                        : tpl_render(r->templates, r->text, &run, &out, err);
     *ret = ok && out.n ? buf_str(&out) : S("");
+    if (r->ret_is_long)
+        *r->ret_is_long = out.n > bytes_max;
     if (!ok)
         arena_rewind(r->mem, mark);
     return ok;
@@ -222,24 +225,42 @@ static bool render_for_group(struct rendering r, str *ret, struct err *err)
     return true;
 }
 
+static struct rendering rendering_of(const struct integration *integration,
+                                     const struct notify_message *m, const struct tpldata *data,
+                                     str text, bool is_html)
+{
+    const struct notify_context *c = integration->context;
+    return (struct rendering){.context = c,
+                              .cache = is_html ? c->html_texts : c->texts,
+                              .templates = is_html ? c->html_templates : c->templates,
+                              .data = data,
+                              .mem = m->mem,
+                              .text = text};
+}
+
 bool notify_render(const struct integration *integration, const struct notify_message *m,
                    const struct tpldata *data, str text, str *ret, struct err *err)
 {
-    const struct notify_context *c = integration->context;
     *ret = text;
-    if (!str_contains(text, S("{{")))
-        return true;
-    return render_for_group((struct rendering){c, c->texts, c->templates, data, m->mem, text}, ret,
-                            err);
+    return !str_contains(text, S("{{")) ||
+           render_for_group(rendering_of(integration, m, data, text, false), ret, err);
 }
 
 bool notify_render_html(const struct integration *integration, const struct notify_message *m,
                         const struct tpldata *data, str text, str *ret, struct err *err)
 {
-    const struct notify_context *c = integration->context;
-    *ret = text;
-    if (text.n == 0) // any other text goes through the HTML engine, even without actions
-        return true;
-    return render_for_group(
-        (struct rendering){c, c->html_texts, c->html_templates, data, m->mem, text}, ret, err);
+    *ret = text; // any but an empty text goes through the HTML engine, even without actions
+    return text.n == 0 ||
+           render_for_group(rendering_of(integration, m, data, text, true), ret, err);
+}
+
+bool notify_text_is_long(const struct integration *integration, const struct notify_message *m,
+                         const struct tpldata *data, str text, bool is_html)
+{
+    bool is_long = false;
+    struct err ignored = ERR_INIT;
+    struct rendering r = rendering_of(integration, m, data, text, is_html);
+    r.ret_is_long = &is_long;
+    render_within(&r, NOTIFY_TEXT_SMALL_BYTES, &text, &ignored);
+    return is_long;
 }

@@ -27,3 +27,7 @@ bool notify_render(const struct integration *integration, const struct notify_me
 // Like notify_render, with the HTML engine.
 bool notify_render_html(const struct integration *integration, const struct notify_message *m,
                         const struct tpldata *data, str text, str *ret, struct err *err);
+// Returns whether a field renders longer than NOTIFY_TEXT_SMALL_BYTES, and renders no more than
+// that.
+bool notify_text_is_long(const struct integration *integration, const struct notify_message *m,
+                         const struct tpldata *data, str text, bool is_html);

@@ -202,11 +202,3 @@ str text_heading(const struct texts *t, const char *field, str text)
         return arena_printf(t->message->mem, "%.*s (and %zu more)", STR(ret), t->data->rest_count);
     return ret;
 }
-
-str text_main(const struct texts *t, const char *field, str text)
-{
-    str ret;
-    return !t->message->is_plain && text_render(t, field, text, false, &ret)
-               ? text_with_rest(t, text, false, ret)
-               : text_plain(t);
-}

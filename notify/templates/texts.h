@@ -4,7 +4,7 @@
 //
 //   text_detail    a secondary field (a tag, a priority): left out
 //   text_heading   a title or subject: "[FIRING:2] HighLatency"
-//   text_main      the body: status, labels and summary of each alert
+//   text_main      the body (fit.h): status, labels and summary of each alert
 //
 // Each failure is logged and counted with the name that the field has in the configuration. Fields
 // that select the destination (an address, a channel, a key, a project) have no fallback: they are
@@ -32,7 +32,6 @@ str text_detail(const struct texts *t, const char *field, str text);
 str text_decoration(const struct texts *t, const char *field, str text);
 str text_link(const struct texts *t, const char *field, str text);
 str text_heading(const struct texts *t, const char *field, str text);
-str text_main(const struct texts *t, const char *field, str text);
 
 // Returns `text`, or the fallback text if `text` is blank and may_be_empty is false. A template
 // with a misspelt label name, for example, renders as an empty string without an error. Set

@@ -7,6 +7,7 @@
 #include "notify/integrations/aws/aws_session.h"
 #include "notify/integrations/aws/aws_xml.h"
 #include "notify/integrations/common/endpoint.h"
+#include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
 // AWS' limits.

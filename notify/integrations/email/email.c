@@ -14,6 +14,7 @@
 #include "notify/integrations/email/mail_address.h"
 #include "notify/integrations/email/mime.h"
 #include "notify/integrations/email/smtp.h"
+#include "notify/templates/fit.h"
 #include "notify/templates/texts.h"
 
 #define THREAD_HASH_BYTES 8 // bytes of the group key's SHA-256 in a thread's ID

@@ -110,6 +110,24 @@ static void whole_alerts_are_left_out(void **state)
     attempt_rig_done(&r);
 }
 
+static void a_large_group_keeps_its_template_and_is_not_rendered_whole(UNUSED void **state)
+{
+    struct attempt_rig r;
+    init(&r);
+    attempt_rig_crowd(&r, 2000);
+    const struct texts t = texts_of(&r);
+    const str list = S("{{ range .Alerts }}{{ printf `%-990s` .Labels.alertname }}{{ end }}");
+    const str count_or_list = S("{{ if gt (len .Alerts) 100 }}{{ len .Alerts }} alerts{{ else }}"
+                                "{{ range .Alerts }}{{ printf `%999s` `` }}{{ end }}{{ end }}");
+    const struct fit fit = {.max = 4096, .size_of = utf8_count, .cut = truncate_runes};
+    size_t used_before = r.mem.used_bytes;
+    str text = text_main_fit(&t, "text", list, &fit);
+    assert_true(str_starts(text, S("n0 ")) && str_ends(text, S("and 1996 more alerts")));
+    assert_in_range(r.mem.used_bytes - used_before, 0, 2000 * 990 / 2);
+    check_str(text_main_fit(&t, "text", count_or_list, &fit), S("2000 alerts"));
+    attempt_rig_done(&r);
+}
+
 static void one_that_is_too_long_alone_is_cut(void **state)
 {
     (void)state;
@@ -160,7 +178,9 @@ static void a_large_text_needs_room_and_a_small_one_does_not(UNUSED void **state
         size_t used_before = r.mem.used_bytes;
         check_str(text_detail(&t, "footer", large[i]), S(""));
         assert_int_equal(r.mem.used_bytes, used_before);
-        assert_true(str_ends(text_main(&t, "text", large[i]), S("and 1950 more alerts")));
+        str shortened = text_main(&t, "text", large[i]);
+        assert_true(str_starts(shortened, i ? S("{") : S("[{")));
+        assert_true(str_ends(shortened, S(" more alerts")));
     }
     check_str(text_main(&t, "text", S("{{ len .Alerts.Firing }}")), S("1334"));
     assert_true(str_find_str(buf_str(&r.log), S("the memory budget")) != STR_NONE);
@@ -201,6 +221,7 @@ int test_texts(void)
         cmocka_unit_test(an_end_has_a_heading_of_its_own),
         cmocka_unit_test(the_plain_form_has_an_end),
         cmocka_unit_test(whole_alerts_are_left_out),
+        cmocka_unit_test(a_large_group_keeps_its_template_and_is_not_rendered_whole),
         cmocka_unit_test(one_that_is_too_long_alone_is_cut),
         cmocka_unit_test(a_plain_form_fits_too),
         cmocka_unit_test(a_large_text_needs_room_and_a_small_one_does_not),
