@@ -51,6 +51,7 @@ enum channel_capability {
     CHANNEL_HISTORY = 16,
     CHANNEL_OWED_PAGES = 32,
     CHANNEL_WAITS = 64,
+    CHANNEL_QUICK_HASHES = 128, // only an extension
 };
 
 struct channel_record {
@@ -95,6 +96,7 @@ struct channel_options {
     void *owner;
     // cluster_guard restricts the channel. It must need a link, or use only channel_send_message.
     bool is_private;
+    enum channel_capability extension; // also advertised, but peers take part without it
 };
 
 // Queues length-prefixed records for every live peer with the capability. Without such a peer they
@@ -118,6 +120,7 @@ bool channel_query_is_complete(
     const struct channel *ch); // every peer has responded to the last one
 
 size_t channel_peer_count(const struct channel *ch); // live peers with the capability; O(1)
+bool channel_is_extended(const struct channel *ch); // this peer and all of those have the extension
 bool channel_has_peer(const struct channel *ch, str name);
 // Returns the number of live peers with the capability that come before this one in the
 // notification order.

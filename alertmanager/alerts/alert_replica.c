@@ -12,7 +12,8 @@ enum {
     FLAG_EXPIRED = 4,
     FLAG_RESOLUTION = 8, // the times of a resolution follow
     FLAG_ROLLOUT = 32,
-    FLAGS_KNOWN = 47,
+    FLAG_QUICK_HASH = 64,
+    FLAGS_KNOWN = 111,
 };
 
 // ---- encoding ----------------------------------------------------------------------------------
@@ -27,7 +28,8 @@ static uint8_t flags_of(const struct alert_replica *r)
     const struct alert *a = r->alert;
     const struct alert_merge_state *h = &r->merge_state;
     return (r->is_only_compared ? FLAG_ONLY_COMPARED : 0) | (r->is_rollout ? FLAG_ROLLOUT : 0) |
-           (a->is_remembered ? FLAG_REMEMBERED : 0) | (a->has_expired ? FLAG_EXPIRED : 0) |
+           (r->has_quick_hash ? FLAG_QUICK_HASH : 0) | (a->is_remembered ? FLAG_REMEMBERED : 0) |
+           (a->has_expired ? FLAG_EXPIRED : 0) |
            (h->resolution_seen_at != TIME_UNSET ? FLAG_RESOLUTION : 0);
 }
 
@@ -136,7 +138,13 @@ bool alert_replica_decode(const struct alert_replica_reader *reader, str record,
     a->age_ms = (uint32_t)MIN(age_ms, (uint64_t)ALERT_AGE_MS_MAX);
     time_ns changed_at = alert_changed_at(a, TIME_MIN);
     move_to_our_clock(a, &h, skew, reader->now);
-    *ret = (struct alert_replica){
-        a, h, routes, flags & FLAG_ONLY_COMPARED, flags & FLAG_ROLLOUT, r.number, changed_at};
+    *ret = (struct alert_replica){a,
+                                  h,
+                                  routes,
+                                  flags & FLAG_ONLY_COMPARED,
+                                  flags & FLAG_ROLLOUT,
+                                  r.number,
+                                  flags & FLAG_QUICK_HASH,
+                                  changed_at};
     return true;
 }

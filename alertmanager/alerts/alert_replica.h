@@ -24,7 +24,8 @@ struct alert_replica {
     // A hash of the sending peer's receiver settings that determine who is notified. It is a slow
     // hash, because the settings include secrets.
     uint64_t recipients;
-    time_ns changed_at; // set by decoding: alert_changed_at, by the sending peer's clock
+    bool has_quick_hash; // it is a quick one instead, which only authenticated peers get
+    time_ns changed_at;  // set by decoding: alert_changed_at, by the sending peer's clock
 };
 
 void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct buf *out);

@@ -50,12 +50,14 @@ struct routing {
     struct recipient_hashes receivers;
     struct route_list matched;
     struct channel *channel; // announces `whole`
+    bool takes_quick_hashes; // gossip was authenticated at the start
     uint64_t whole;          // routes ^ recipients
     mono_ns differs_at;      // when a peer last announced another one; 0: none differs
     struct timer announce_timer;
 };
 
-enum hashing { HASH_ON_WORKER, HASH_NOW }; // how a recipient's missing hash is computed
+// How a recipient's missing hash is computed. HASH_QUICKLY takes the quick hash instead.
+enum hashing { HASH_ON_WORKER, HASH_NOW, HASH_QUICKLY };
 
 struct deferred {
     VEC(bool) is_unsent; // the stored alerts to send again; indexed by labels_number

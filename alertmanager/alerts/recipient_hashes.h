@@ -10,10 +10,11 @@
 struct recipient {
     uint8_t digest[SHA256_BYTES];
     uint64_t salt;
-    uint64_t hash; // of the digest; 0: not computed
+    uint64_t hash;       // of the digest; 0: not computed
+    uint64_t quick_hash; // the digest's first bytes
     // The low half of each hash that the receiver has without one or two of its integrations, for
-    // routing_has_added_integrations; 0: not computed.
-    uint32_t reduced[REDUCED_HASHES_MAX];
+    // routing_has_added_integrations; 0: not computed. The slow hashes come first, then the quick.
+    uint32_t reduced[2][REDUCED_HASHES_MAX];
 };
 
 struct recipient_hashes {

@@ -31,6 +31,7 @@ struct channel *cluster_channel(struct cluster *c, const struct channel_options 
         .key = arena_str(&c->mem, options->key),
         .priority = options->priority,
         .capability = options->capability,
+        .extension = options->extension,
         .is_private = options->is_private,
         .ops = *options->ops,
         .owner = options->owner,
@@ -224,6 +225,14 @@ void channel_send_datagram(struct channel *ch, str peer, str message)
 size_t channel_peer_count(const struct channel *ch)
 {
     return list_length(&ch->cursors);
+}
+
+bool channel_is_extended(const struct channel *ch)
+{
+    uint64_t shared = ch->extension;
+    list_each (node, &ch->cursors)
+        shared &= cursor_at(node)->peer->meta.features;
+    return shared != 0;
 }
 
 bool channel_has_peer(const struct channel *ch, str name)

@@ -45,7 +45,7 @@ void replication_advertise(struct cluster *c)
     struct replication *r = &c->replication;
     defer(buf_done) struct buf meta = {0};
     for (size_t i = 0; i < r->channel_count; i++)
-        r->self.features |= r->channels[i]->capability;
+        r->self.features |= r->channels[i]->capability | r->channels[i]->extension;
     if (r->self.features == 0)
         return;
     r->self.features |= FEATURE_LINKS;

@@ -45,7 +45,7 @@ struct channel {
     size_t index; // the index in replication.channels and peer.cursors
     str key;      // a copy in the cluster's arena
     enum channel_priority priority;
-    enum channel_capability capability;
+    enum channel_capability capability, extension;
     bool is_private;
     struct channel_ops ops;
     void *owner;

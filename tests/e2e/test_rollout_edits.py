@@ -1,15 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """A rollout with empty disks edits the configuration while the pager is down. No sender posts the alert again."""
 
+import base64
 import json
 import unittest
 
 from harness import World, alert, holds, wait_for
 
+KEY = base64.b64encode(bytes(range(32))).decode()
 INHIBIT_RULES = [{"source_matchers": ["severity=critical"], "target_matchers": ["severity=warning"]}]
 
 
 class RolloutEdits(unittest.TestCase):
+    key_files = ()  # the lines of each peer's key file, in the order of the starts
+
     def setUp(self):
         self.world, self.peers = self.enterContext(World()), []
         self.sink = self.world.sink()
@@ -22,6 +26,9 @@ class RolloutEdits(unittest.TestCase):
             "receivers": [{"name": "nobody"}, {"name": "db", "webhook_configs": [{"url": self.sink.url(h)} for h in hooks]}],
             **rest}
         flags = ["--cluster.peer-timeout=1s", "--cluster.settle-timeout=1s"]
+        if self.key_files:
+            keys = self.world.write(f"keys{len(self.peers)}", "\n".join(self.key_files[len(self.peers)]))
+            flags.append(f"--cluster.encryption-key-file={keys}")
         self.peers.append(self.world.alertmanager(f"am{len(self.peers)}", json.dumps(config), self.peers, flags=flags).start())
         wait_for("the cluster", lambda: all(peer.is_settled(len(self.peers)) for peer in self.peers), alive=self.peers)
         return self.peers[-1]
@@ -77,6 +84,15 @@ class RolloutEdits(unittest.TestCase):
         self.owe_page(east, resolves=True)
         self.wait_until_refused(west)
         self.expect_no_copy(west)
+
+
+class WithQuickHashes(RolloutEdits):
+    key_files = [KEY], [KEY]
+
+
+class IntoTheLastStageOfAFirstKey(RolloutEdits):
+    """The old peer takes only slow hashes, like one of Tocsin 0.5.0."""
+    key_files = [KEY, "plain"], [KEY]
 
 
 if __name__ == "__main__":

@@ -73,9 +73,9 @@ static void on_woken(UNUSED void *owner)
 
 static const struct channel_ops OPS = {next, merge, respond};
 static const struct channel_options CHANNELS[] = {
-    {{"alr", 3}, CHANNEL_LOW, CHANNEL_ALERTS, &OPS, NULL, false},
-    {{"sil", 3}, CHANNEL_HIGH, CHANNEL_ANY_PEER, &OPS, NULL, false},
-    {{"clm", 3}, CHANNEL_HIGH, CHANNEL_CLAIMS, &OPS, NULL, false},
+    {{"alr", 3}, CHANNEL_LOW, CHANNEL_ALERTS, &OPS, NULL, false, 0},
+    {{"sil", 3}, CHANNEL_HIGH, CHANNEL_ANY_PEER, &OPS, NULL, false, 0},
+    {{"clm", 3}, CHANNEL_HIGH, CHANNEL_CLAIMS, &OPS, NULL, false, 0},
 };
 
 // ---- the peer ----------------------------------------------------------------------------------

@@ -134,13 +134,13 @@ static void add_channels(struct node *n)
     static const struct channel_ops ALERT_OPS = {store_next, store_merge, store_respond};
     static const struct channel_ops CLAIM_OPS = {.merge = store_merge};
     struct process *p = process_of(n);
-    store_open(
-        &p->claims, n,
-        (struct channel_options){S("clm"), CHANNEL_HIGH, CHANNEL_CLAIMS, &CLAIM_OPS, NULL, false});
+    store_open(&p->claims, n,
+               (struct channel_options){S("clm"), CHANNEL_HIGH, CHANNEL_CLAIMS, &CLAIM_OPS, NULL,
+                                        false, 0});
     if (!p->lacks_alerts)
         store_open(&p->alerts, n,
                    (struct channel_options){S("alr"), CHANNEL_LOW, CHANNEL_ALERTS, &ALERT_OPS, NULL,
-                                            true});
+                                            true, 0});
     if (p->is_guarded)
         cluster_guard(n->cluster);
 }
@@ -288,8 +288,9 @@ static void a_relayed_update_does_not_return(void **state)
 static void add_stateless_channel(struct node *n)
 {
     static const struct channel_ops OPS = {.merge = store_merge};
-    store_open(&process_of(n)->alerts, n,
-               (struct channel_options){S("alr"), CHANNEL_LOW, CHANNEL_ALERTS, &OPS, NULL, true});
+    store_open(
+        &process_of(n)->alerts, n,
+        (struct channel_options){S("alr"), CHANNEL_LOW, CHANNEL_ALERTS, &OPS, NULL, true, 0});
 }
 
 static void a_channel_without_a_full_state_carries_updates(UNUSED void **state)
