@@ -275,13 +275,22 @@ static void on_awaited(struct client_call *call)
     call->client->t->world->wake(call->client->t->env);
 }
 
+void client_do_all(struct client *c, struct client_call *calls, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        calls[i].mem = &c->t->mem;
+        calls[i].on_done = on_awaited;
+        client_start(c, &calls[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        while (!calls[i].is_done)
+            c->t->world->wait(c->t->env);
+    }
+}
+
 bool client_do(struct client *c, struct client_call *call, struct err *err)
 {
-    call->mem = &c->t->mem;
-    call->on_done = on_awaited;
-    client_start(c, call);
-    while (!call->is_done)
-        c->t->world->wait(c->t->env);
+    client_do_all(c, call, 1);
     if (call->err.code != ERR_NONE && err)
         *err = call->err;
     return call->err.code == ERR_NONE;

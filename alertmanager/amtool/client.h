@@ -68,4 +68,5 @@ struct client_call {
 };
 
 void client_start(struct client *c, struct client_call *call);
+void client_do_all(struct client *c, struct client_call *calls, size_t count); // at the same time
 bool client_do(struct client *c, struct client_call *call, struct err *err);

@@ -170,6 +170,10 @@ void cmd_silence_note_refusal(struct amtool *t, str id, struct err *err)
     err_clear(err);
 }
 
+// The server syncs its disk once for the requests that arrive together. The first silences are
+// expired one by one, so that a short list ends at its first error, as with upstream.
+#define EXPIRE_BATCH 32
+
 bool cmd_silence_expire(struct amtool *t, struct err *err)
 {
     struct client client;
@@ -178,14 +182,22 @@ bool cmd_silence_expire(struct amtool *t, struct err *err)
     if (!client_open(&client, t, err))
         return false;
     size_t refused_count = 0;
-    for (size_t i = 0; i < t->args.count; i++) {
-        struct client_call call = {.op = CLIENT_DELETE_SILENCE, .id = t->args.items[i]};
-        if (client_do(&client, &call, err))
-            continue;
-        if (call.status != 400)
-            return false;
-        cmd_silence_note_refusal(t, call.id, err);
-        refused_count++;
+    struct client_call *calls = arena_array(&t->mem, struct client_call, EXPIRE_BATCH);
+    for (size_t at = 0, count; at < t->args.count; at += count) {
+        count = at < EXPIRE_BATCH ? 1 : MIN((size_t)EXPIRE_BATCH, t->args.count - at);
+        for (size_t i = 0; i < count; i++)
+            calls[i] =
+                (struct client_call){.op = CLIENT_DELETE_SILENCE, .id = t->args.items[at + i]};
+        client_do_all(&client, calls, count);
+        for (struct client_call *call = calls; call < calls + count; call++) {
+            if (call->err.code == ERR_NONE)
+                continue;
+            *err = call->err;
+            if (call->status != 400)
+                return false;
+            cmd_silence_note_refusal(t, call->id, err);
+            refused_count++;
+        }
     }
     return refused_count == 0 ||
            err_set(err, ERR_INVALID, "couldn't expire %zu out of %zu silences", refused_count,

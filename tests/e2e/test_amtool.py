@@ -271,6 +271,17 @@ def change(tool, day):
     return [first, other]
 
 
+def expire_many(tool, am):
+    """More silences than amtool expires one by one."""
+    one = {"matchers": [{"name": "many", "value": "yes", "isRegex": False}], "createdBy": "me", "comment": "many",
+           "startsAt": "2020-01-01T00:00:00Z", "endsAt": "2100-01-01T00:00:00Z"}
+    ids = tool.ok("silence", "import", input=json.dumps([one] * 100)).split()
+    tool.ok("silence", "expire", *ids)
+    states = [silence["status"]["state"] for silence in am.get("/api/v2/silences?filter=many%3Dyes").json()]
+    if states != ["expired"] * 100:
+        raise Failure("after silence expire: %r" % states)
+
+
 def servers(a):
     have_reference = os.access(REFERENCE, os.X_OK)
     if not have_reference:
@@ -292,6 +303,7 @@ def servers(a):
             tree = tools[0].ok("config", "routes")
             if "    ├── {severity=\"page\"}  continue: true  receiver: b\n" not in tree:
                 raise Failure("routes: %r" % tree)
+            expire_many(tools[0], am)
         world.stop_all()
 
 
