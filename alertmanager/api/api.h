@@ -38,6 +38,8 @@ struct api {
     time_ns created_at;
     struct list requests; // the open struct web_request (web.h)
     size_t get_slots, history_query_count, why_count;
+    struct print_job *print_job; // prints the configuration; NULL: none runs
+    struct list print_waiters;
     struct pages *pages;        // pages/pages.h
     struct regex *cors_origins; // NULL: no cross-origin requests are allowed
     struct log log;             // component=api version=v2
@@ -211,6 +213,7 @@ void api_get_alerts(struct web_request *r, str id);
 void api_post_alerts(struct web_request *r, str id);
 void api_get_groups(struct web_request *r, str id);
 void api_get_status(struct web_request *r, str id);
+void api_forget_print_job(struct api *a);
 void api_get_sandbox(struct web_request *r, str id);
 void api_shadow_report(struct web_request *r, str id);       // Tocsin only
 void api_get_health_problems(struct web_request *r, str id); // Tocsin only: the status page

@@ -3,6 +3,8 @@
 #include "alertmanager/api/api.h"
 #include "alertmanager/wiring/health.h"
 #include "alertmanager/wiring/version.h"
+#include "base/core/alloc.h"
+#include "base/env/work.h"
 
 static void put_addr_text(struct json_writer *w, const struct addr *a)
 {
@@ -53,8 +55,60 @@ static void put_version(struct json_writer *w)
     json_object_end(w);
 }
 
+// A large configuration takes a second to print, so a worker does it, when it is first asked for.
+struct print_job {
+    struct api *api;
+    struct config *config; // a reference
+    struct buf text;
+};
+
+static void print_config(void *job)
+{
+    struct print_job *j = job;
+    config_print(j->config, &j->text);
+}
+
+static void on_printed(void *job)
+{
+    struct print_job *j = job;
+    buf_done(&j->config->printed); // a shadow prints it too
+    j->config->printed = j->text;
+    config_unref(j->config);
+    if (j->api) {
+        j->api->print_job = NULL;
+        waiters_wake(&j->api->print_waiters);
+    }
+    mem_free(j);
+}
+
+void api_forget_print_job(struct api *a)
+{
+    if (a->print_job)
+        a->print_job->api = NULL;
+}
+
+static void resume_status(void *request) // a reload may have brought another configuration
+{
+    api_get_status(request, S(""));
+}
+
+static void await_printed_config(struct web_request *r)
+{
+    struct api *a = r->am->api;
+    list_append(&a->print_waiters, &web_waiter(r, resume_status)->node);
+    if (a->print_job)
+        return;
+    a->print_job = mem_new(struct print_job);
+    *a->print_job = (struct print_job){.api = a, .config = config_ref(r->am->runtime->config)};
+    env_work(r->am->env, WORK_BULK, print_config, on_printed, a->print_job);
+}
+
 void api_get_status(struct web_request *r, UNUSED str id)
 {
+    if (r->am->runtime->config->printed.n == 0) {
+        await_printed_config(r);
+        return;
+    }
     struct am *am = r->am;
     time_ns created_at = am->api->created_at;
     defer(buf_done) struct buf body = {0};
@@ -63,7 +117,7 @@ void api_get_status(struct web_request *r, UNUSED str id)
     json_put_key(&w, S("cluster"));
     put_cluster(&w, am->cluster);
     json_member_object(&w, "config");
-    json_member_str(&w, "original", am->runtime->config->original);
+    json_member_str(&w, "original", buf_str(&am->runtime->config->printed));
     json_object_end(&w);
     json_member_time(&w, "uptime", created_at, env_utc_offset_s(am->env, created_at));
     json_put_key(&w, S("versionInfo"));

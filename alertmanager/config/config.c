@@ -217,7 +217,7 @@ static void count_routed(void *owner, const struct route *r)
 bool config_routes_compile(struct config_loader *l, struct err *err)
 {
     struct config *c = l->config;
-    struct route_names names = {name_receiver, name_interval, c};
+    struct route_names names = {name_receiver, name_interval, c, l->checkpoint};
     struct route_tree tree;
     if (!route_compile(c->written_route, &names, &c->mem, &tree, err)) {
         l->failed_route = tree.failed;
@@ -252,6 +252,7 @@ void config_loader_init(struct config_loader *l, struct config *c, const struct 
         .config = c,
         .parser = {.mode = opt->matchers, .log = opt->log, .origin = "config"},
         .names = config_name_mode(opt->matchers),
+        .checkpoint = opt->checkpoint,
         .mem = &c->mem,
     };
 }
@@ -260,8 +261,11 @@ bool config_bind(struct config_loader *l,
                  void (*on_error)(struct yaml_binder *, const struct yaml_error *), struct err *err)
 {
     struct config *c = l->config;
-    struct yaml_binder binder = {
-        .mem = &c->mem, .user = l, .files_are_local = true, .on_error = on_error};
+    struct yaml_binder binder = {.mem = &c->mem,
+                                 .user = l,
+                                 .files_are_local = true,
+                                 .on_error = on_error,
+                                 .checkpoint = l->checkpoint};
     const struct yaml_node *main = c->sources.items[0]->yaml.root;
     if (main->kind == YAML_NULL)
         return err_set(err, ERR_INVALID, "no route provided in config");
@@ -279,6 +283,8 @@ bool config_bind(struct config_loader *l,
 
 static double hash_of_files(const struct config_sources *s)
 {
+    if (s->count == 1)
+        return config_hash(s->items[0]->yaml.text);
     defer(buf_done) struct buf all = {0};
     for (size_t i = 0; i < s->count; i++)
         buf_put(&all, s->items[i]->yaml.text);
@@ -292,15 +298,9 @@ static bool load(struct config_loader *l, struct err *err)
         return false;
     join_dir(c);
     config_rules_compile(l);
-    config_receivers_compile(c);
-    if (!config_routes_compile(l, err))
+    if (!config_receivers_compile(l, err) || !config_routes_compile(l, err))
         return false;
-    c->hash = hash_of_files(&c->sources);
     config_receivers_complete(c, true);
-    defer(buf_done) struct buf printed = {0};
-    yaml_print(&printed, &CONFIG_YAML, c);
-    c->original = arena_str(&c->mem, buf_str(&printed));
-    config_receivers_complete(c, false);
     return true;
 }
 
@@ -311,11 +311,15 @@ struct config *config_load(str text, str path, const struct config_options *opt,
     struct config_loader l;
     c->refs = 1;
     c->path = arena_str(&c->mem, path);
+    c->options = (struct config_options){.env = opt->env, .matchers = opt->matchers};
     config_loader_init(&l, c, opt);
     bool ok = config_sources_read(text, c->path, opt, &c->mem, &c->sources, &why) && load(&l, &why);
     interval_loader_done(&l.intervals);
-    if (ok)
+    if (ok) {
+        c->hash = hash_of_files(&c->sources);
+        config_receivers_complete(c, false);
         return take(&c);
+    }
     if (opt->findings)
         config_errors_explain(&l, opt, &why);
     err_set(err, why.code, "%.*s", STR(err_str(&why)));
@@ -335,6 +339,33 @@ struct config *config_load_file(str path, const struct config_options *opt, stru
     return config_load(buf_str(&text), path, opt, err);
 }
 
+// The overlay and the readable messages change the settings after the load. So this prints a copy,
+// which it loads from the parsed files.
+void config_print(const struct config *c, struct buf *out)
+{
+    defer(config_unref_p) struct config *copy = mem_new(struct config);
+    struct err err = ERR_INIT;
+    struct config_loader l;
+    *copy = (struct config){.refs = 1, .path = c->path, .sources = c->sources};
+    while (copy->sources.items[copy->sources.count - 1]->type == &OVERLAY_YAML)
+        copy->sources.count--;
+    config_loader_init(&l, copy, &c->options);
+    if (load(&l, &err))
+        yaml_print(out, &CONFIG_YAML, copy);
+    else // a time zone has been uninstalled
+        buf_printf(out, "# cannot be shown: %.*s\n", STR(err_str(&err)));
+    interval_loader_done(&l.intervals);
+    if (c->overlay)
+        buf_put(out, c->overlay->comment);
+}
+
+str config_printed(struct config *c)
+{
+    if (c->printed.n == 0)
+        config_print(c, &c->printed);
+    return buf_str(&c->printed);
+}
+
 void config_unref(struct config *c)
 {
     if (!c || --c->refs > 0)
@@ -346,6 +377,7 @@ void config_unref(struct config *c)
         config_findings_done(&c->overlay->problems);
         config_findings_done(&c->overlay->notes);
     }
+    buf_done(&c->printed);
     map_done(&c->receivers_by_name);
     map_done(&c->intervals_by_name);
     struct arena mem = c->mem;

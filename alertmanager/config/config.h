@@ -296,6 +296,18 @@ struct event_recorder_conf {
 
 // ---- the top level (config.c) -------------------------------------------------------------------
 
+struct config_options {
+    struct env *env; // reads time zones
+    enum matcher_mode matchers;
+    const struct log *log; // gets warnings about matchers and doubtful values; may be NULL
+    bool is_strict;        // for amtool: also reject mistakes that the server tolerates
+    // With --config.expand-env, it finds a variable like getenv; NULL: ${NAME} is text.
+    const char *(*env_find)(void *owner, const char *name);
+    // If set, it gets every error with its place.
+    struct config_findings *findings;
+    struct checkpoint checkpoint; // for each node, integration and route
+};
+
 struct config {
     uint32_t refs;
     struct arena mem;
@@ -328,7 +340,8 @@ struct config {
 
     struct owned_matchers *owned; // matchers whose regular expressions config_unref frees
 
-    str original; // printed back with defaults and without secrets, for /api/v2/status
+    struct config_options options; // how config_print loads the sources again
+    struct buf printed;            // the result of config_print, once somebody has asked for it
 
     // What the integrations of this configuration need to render and send. The app sets it between
     // loading and the first use; nothing else changes after loading.
@@ -336,17 +349,6 @@ struct config {
 };
 
 extern const struct yaml_struct CONFIG_YAML; // the whole file
-
-struct config_options {
-    struct env *env; // reads time zones
-    enum matcher_mode matchers;
-    const struct log *log; // gets warnings about matchers and doubtful values; may be NULL
-    bool is_strict;        // for amtool: also reject mistakes that the server tolerates
-    // With --config.expand-env, it finds a variable like getenv; NULL: ${NAME} is text.
-    const char *(*env_find)(void *owner, const char *name);
-    // If set, it gets every error with its place.
-    struct config_findings *findings;
-};
 
 // Loads a configuration from `text`; the caller owns its one reference. Relative paths start at the
 // directory of `path`. Errors: ERR_SYNTAX, ERR_INVALID, ERR_LIMIT, with upstream's text for the
@@ -367,6 +369,11 @@ static inline struct config *config_ref(struct config *c)
 // Prepares a loaded configuration for use: checks or reads the files that its receivers need before
 // they send. The error has one line for each integration that failed.
 bool config_open(struct config *c, struct env *env, struct err *err);
+
+// Appends the configuration with its defaults and without its secrets, as /api/v2/status shows it.
+// That takes twice as long as loading it. Any thread may call this.
+void config_print(const struct config *c, struct buf *out);
+str config_printed(struct config *c); // the same on this thread, kept in c->printed
 
 void config_unref(struct config *c); // NULL is fine
 DEFER_PTR(struct config, config_unref)

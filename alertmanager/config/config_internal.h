@@ -21,6 +21,7 @@ struct config_loader {
     struct config *config;
     struct matcher_parser parser;
     enum name_mode names;
+    struct checkpoint checkpoint;
     struct arena *mem;             // the configuration's arena
     VEC(struct config_part) parts; // the included files, in `mem`
 
@@ -118,7 +119,7 @@ void config_rules_compile(struct config_loader *l);
 // ---- config_receivers.c
 extern const struct yaml_struct CONFIG_RECEIVER_YAML;
 bool config_receivers_check(struct yaml_binder *b, struct config *c);
-void config_receivers_compile(struct config *c);
+bool config_receivers_compile(struct config_loader *l, struct err *err);
 // Calls receiver_kind.complete for the integrations of the routed, or the unrouted, receivers.
 void config_receivers_complete(struct config *c, bool are_routed);
 void config_receivers_join_dir(struct config *c, str dir);

@@ -327,13 +327,18 @@ static void make_all(struct making *m, struct config_receiver *r)
     each_integration(r, make, m);
 }
 
-void config_receivers_compile(struct config *c)
+bool config_receivers_compile(struct config_loader *l, struct err *err)
 {
+    struct config *c = l->config;
     struct making m = {.config = c, .global_http = config_httpconf(c->global->http, &c->mem)};
     c->receivers = c->receiver_list.items;
     c->receiver_count = c->receiver_list.count;
-    for (size_t i = 0; i < c->receiver_count; i++)
+    for (size_t i = 0; i < c->receiver_count; i++) {
+        if (!checkpoint_pass(l->checkpoint, 0, err))
+            return false;
         make_all(&m, &c->receivers[i]);
+    }
+    return true;
 }
 
 static bool complete(void *owner, const struct receiver_kind *kind, UNUSED size_t idx,

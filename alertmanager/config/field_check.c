@@ -40,11 +40,11 @@ static void check_text(struct checker *c, const struct yaml_node *node, str text
 unsigned field_mark_of(const struct yaml_struct *type, const struct yaml_node *node,
                        const struct yaml_field *f)
 {
+    if (!f->mark || strcmp(f->name, "message") != 0)
+        return f->mark;
     const struct yaml_node *mode = yaml_get(node, S("parse_mode")),
                            *html = yaml_get(node, S("html"));
     bool is_html = false;
-    if (!f->mark || strcmp(f->name, "message") != 0)
-        return f->mark;
     if (type == &TELEGRAM_YAML)
         is_html = !mode || str_eq(mode->text, S("HTML"));
     else if (type == &PUSHOVER_YAML && html)
@@ -58,7 +58,10 @@ static void check_default(struct checker *c, const struct yaml_node *node, const
                           str text, unsigned mark)
 {
     size_t n = c->field.n;
-    buf_printf(&c->field, ".%s", name);
+    if (text.n == 0)
+        return;
+    buf_put_c(&c->field, '.');
+    buf_put(&c->field, str_c(name));
     check_text(c, node, readable_default(c->sets, text), mark);
     c->field.n = n;
 }

@@ -481,9 +481,8 @@ static void print_applied(const struct applier *a)
     for (size_t i = 0; i < OVERLAY_LIST_COUNT; i++)
         file.lists[i] = (struct yaml_list){a->applied[i].items, a->applied[i].count};
     defer(buf_done) struct buf text = {0};
-    buf_put(&text, a->config->original);
     overlay_put_comment(&text, &file);
-    a->config->original = arena_str(a->mem, buf_str(&text));
+    a->config->overlay->comment = arena_str(a->mem, buf_str(&text));
 }
 
 void overlay_apply(struct config *c, const struct config_options *load,

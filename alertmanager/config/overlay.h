@@ -33,6 +33,7 @@ struct overlay {
     struct config_findings problems;            // errors, and warnings for what matches nothing
     struct config_findings notes;               // silences that are over
     VEC(const struct silence_entry *) silences; // each is part of a struct overlay_silence
+    str comment; // the applied entries, which follow the printed configuration
     bool has_current_version, has_earlier_versions;
 };
 

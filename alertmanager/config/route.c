@@ -113,6 +113,8 @@ static struct route *route_new(struct compiler *c)
         err_set(c->err, ERR_LIMIT, "too many routes: the limit is %d", ROUTES_MAX);
         return NULL;
     }
+    if (!checkpoint_pass(c->names->checkpoint, 0, c->err))
+        return NULL;
     struct route *r = arena_new(c->mem, struct route);
     r->index = (uint32_t)c->count++;
     return r;

@@ -77,6 +77,7 @@ struct route_names {
     const struct config_receiver *(*receiver)(void *owner, str name); // NULL if unknown
     const struct named_interval *(*interval)(void *owner, str name);
     void *owner;
+    struct checkpoint checkpoint; // for each route
 };
 
 struct route_tree {

@@ -193,8 +193,10 @@ static void add_source(struct reader *r, str path, str text, const struct yaml_s
     *source = (struct config_source){{arena_str(mem, path), arena_str(mem, text), NULL}, type};
     struct err err = ERR_INIT;
     struct yaml_error_place at = {0};
-    struct yaml_options opt = {
-        .source = &source->yaml, .nodes_left = &r->nodes_left, .ret_error_place = &at};
+    struct yaml_options opt = {.source = &source->yaml,
+                               .nodes_left = &r->nodes_left,
+                               .ret_error_place = &at,
+                               .checkpoint = r->opt->checkpoint};
     r->bytes_left -= text.n;
     if (type == &CONFIG_YAML ? !parse_main(r, &source->yaml, opt, &err)
                              : !parse_included(r, &source->yaml, &opt, &err)) {

@@ -33,7 +33,7 @@ struct shadow_options {   // everything is borrowed
 };
 
 struct shadow_server { // borrowed until the next shadow_attach
-    const struct config *config;
+    struct config *config;
     struct inhibitor *inhibitor;
     struct label_store *labels;
     struct alerts *alerts;

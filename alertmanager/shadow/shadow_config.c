@@ -42,7 +42,8 @@ void shadow_load_configs(struct shadow *s, str status)
     defer(arena_done) struct arena mem = {0};
     const json *config = json_get(json_parse(status, false, &mem, NULL), S("config"));
     str text = json_str(json_get(config, S("original")));
-    str own = arena_str(&mem, s->server.config->original); // a reload may come between two reads
+    str own =
+        arena_str(&mem, config_printed(s->server.config)); // a reload may come between two reads
     struct printed_config *source = place_of(c, text);
     bool ok = c->error.code == ERR_NONE && load(s, own, &c->own, &c->error) &&
               load(s, text, source, &c->error);
@@ -55,14 +56,14 @@ void shadow_load_configs(struct shadow *s, str status)
 bool shadow_has_configs(const struct shadow *s)
 {
     return s->configs.error.code == ERR_NONE && s->configs.sources->skeleton &&
-           str_eq(s->configs.own.text, s->server.config->original);
+           str_eq(s->configs.own.text, config_printed(s->server.config));
 }
 
 str shadow_masked_settings(const struct shadow *s, struct arena *mem)
 {
     struct buf names = {.mem = mem};
     defer(map_done) struct map listed = {0};
-    for (str line, name, value, rest = s->server.config->original;
+    for (str line, name, value, rest = config_printed(s->server.config);
          str_cut(rest, '\n', &line, &rest);) {
         if (!str_cut(line, ':', &name, &value) || !str_eq(str_trim(value), S(YAML_SECRET_TEXT)))
             continue;

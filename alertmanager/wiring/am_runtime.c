@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The runtime of one configuration: its templates, inhibitor, pipeline and dispatcher.
 #include "alertmanager/config/readable.h"
+#include "alertmanager/config/warnings/warnings.h"
 #include "alertmanager/dispatch/route_labels.h"
 #include "alertmanager/shadow/shadow.h"
 #include "alertmanager/wiring/am.h"
@@ -71,8 +72,12 @@ static struct labels *render_labels(void *owner, const struct route *route,
 
 // ---- lifecycle ----------------------------------------------------------------------------------
 
-// A reload that needs little more memory than the active configuration succeeds even in a storm.
 #define GROWTH_BYTES_FREE ((uint64_t)2 << 20)
+
+uint64_t am_runtime_bytes_granted(const struct am *am)
+{
+    return (am->runtime ? am->runtime->bytes + am->runtime->bytes / 8 : 0) + GROWTH_BYTES_FREE;
+}
 
 // Fails if the configuration leaves no room for alerts. A start fails only if not even an essential
 // alert (alert_quota.h) fits, because it has no other configuration to keep.
@@ -84,7 +89,7 @@ static bool check_memory(struct am_runtime *r, struct err *err)
     budget_reclaim(budget);
     uint64_t used = budget_measure(budget), freed = active ? active->bytes : 0;
     r->bytes = used - MIN(used, r->am->reload.bytes_before);
-    if (r->bytes <= freed + freed / 8 + GROWTH_BYTES_FREE || used - freed < share)
+    if (r->bytes <= am_runtime_bytes_granted(r->am) || used - freed < share)
         return true;
     return err_set(err, ERR_BUDGET,
                    "the configuration needs %llu MiB, and leaves no room for alerts in the memory "
@@ -111,6 +116,8 @@ struct am_runtime *am_runtime_new(struct am *am, struct config *config, struct e
         am_runtime_free(r);
         return NULL;
     }
+    config_warnings(config, &(struct warning_options){.env = am->env, .routes = &r->warned_routes},
+                    &r->warnings);
     r->texts = tplcache_new(r->templates.text);
     r->html_texts = tplcache_new(r->templates.html);
     config->context = (struct notify_context){

@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the warnings about a configuration when it is applied, keeps them for the web UI, and logs
-// the first few.
+// Logs the first few warnings about a configuration when it is applied.
 #include "alertmanager/config/warnings/warnings.h"
 #include "alertmanager/wiring/am.h"
 
 #define LOGGED_MAX 5
 
-void am_runtime_find_warnings(struct am_runtime *r)
+void am_runtime_log_warnings(struct am_runtime *r)
 {
     struct log log = log_with(&r->am->log, LOG_STR("component", S("configuration")));
-    config_warnings(r->config,
-                    &(struct warning_options){.env = r->am->env, .routes = &r->warned_routes},
-                    &r->warnings);
     size_t count = 0;
     for (size_t i = 0; i < r->warnings.count; i++) {
         const struct diagnostic *d = &r->warnings.items[i].diagnostic;

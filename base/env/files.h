@@ -34,6 +34,14 @@ static inline bool env_limit_file_waits(struct env *e, bool is_limited) // retur
 void env_file_task_start(struct env *e, struct task task, void (*on_done)(void *job),
                          struct file_task **ret);
 
+// Lets other callbacks run if the calling task has used up its time slice. Outside of a task, it
+// does nothing.
+static inline void env_file_task_yield(struct env *e)
+{
+    if (e->ops->file_task_yield)
+        e->ops->file_task_yield();
+}
+
 // Runs the rest of the task at once, with every read failing. on_done is not called.
 static inline void env_file_task_cancel(struct env *e, struct file_task *t)
 {

@@ -101,9 +101,10 @@ struct env_ops {
     struct appender *(*append_open)(struct env *, str path, uint64_t bytes_kept);
     void (*append)(struct appender *, struct buf *takes, file_done_fn *, void *owner);
     void (*append_close)(struct appender *, file_done_fn *, void *owner);
-    // Both may be NULL if files never block. Returns NULL if it could not start a thread.
+    // All three may be NULL if files never block. Returns NULL if it could not start a thread.
     struct file_task *(*file_task_start)(struct env *, struct task, void (*on_done)(void *job));
     void (*file_task_cancel)(struct file_task *);
+    void (*file_task_yield)(void);
     // All three may be NULL, and files are then not checked.
     bool (*file_try)(struct env *, str path, dur_ns wait, struct buf *out, struct err *);
     bool (*file_id)(struct env *, str path, uint64_t *ret, struct err *);

@@ -60,10 +60,12 @@ static bool parse_list_fallback(const struct matcher_parser *p, str input, struc
     struct matchers utf8, classic;
     struct err utf8_err = ERR_INIT;
     bool utf8_is_fine = matchers_parse_utf8(input, mem, &utf8, &utf8_err);
+    struct arena_mark mark = arena_mark(mem);
     bool classic_is_fine = matchers_parse_classic(input, mem, &classic, err);
     if (utf8_is_fine && (!classic_is_fine || lists_agree(&utf8, &classic))) {
         if (classic_is_fine)
             matchers_done(&classic);
+        arena_rewind(mem, mark);
         err_clear(err);
         *ret = utf8;
         return true;

@@ -120,7 +120,8 @@ class Production(unittest.TestCase):
         self.shell("amtool check-config --fail-on-warnings alertmanager.yml; amtool config test test.yml")
 
     def test_a_teams_file_gets_its_warnings(self):
-        self.world.write("alertmanager.yml", "include: [db.yml]\n" + (FILES / "systemd/alertmanager/alertmanager.yml").read_text())
+        shipped = (FILES / "systemd/alertmanager/alertmanager.yml").read_text()
+        self.world.write("alertmanager.yml", "include: [db.yml]\n" + shipped)
         self.world.write("db.yml", """
 routes: [{matchers: [team="db"], receiver: db-pager, routes: [{matchers: [severity="warning"], receiver: db-chat}]}]
 receivers: [{name: db-pager, webhook_configs: [url_file: f]}, {name: db-chat, webhook_configs: [url_file: f]}]""")

@@ -33,13 +33,13 @@ static void check_routes(const struct config *c)
 static void check_printed(const struct config *c, const struct config_options *opt)
 {
     struct err err = ERR_INIT;
-    struct config *second = config_load(c->original, S("am.yml"), opt, &err);
+    struct config *second = config_load(config_printed(c), S("am.yml"), opt, &err);
     if (!second && c->recorder && c->recorder->webhooks.count)
         return;
     if (!second)
         abort();
-    struct config *third = config_load(second->original, S("am.yml"), opt, &err);
-    if (!third || !str_eq(third->original, second->original))
+    struct config *third = config_load(config_printed(second), S("am.yml"), opt, &err);
+    if (!third || !str_eq(config_printed(third), config_printed(second)))
         abort();
     config_unref(second);
     config_unref(third);

@@ -73,8 +73,10 @@ static bool index_text(struct diff_config *side, str text, struct arena *mem, st
 
 bool diff_index_receivers(struct diff_config *side, struct arena *mem, struct err *err)
 {
-    str printed = side->printed.n ? side->printed : side->config->original;
-    struct buf overlay = {.mem = mem};
+    struct buf own = {.mem = mem}, overlay = {.mem = mem};
+    if (side->printed.n == 0)
+        config_print(side->config, &own);
+    str printed = side->printed.n ? side->printed : buf_str(&own);
     return index_text(side, printed, mem, err) && (!overlay_read_comment(printed, &overlay) ||
                                                    index_text(side, buf_str(&overlay), mem, err));
 }

@@ -3,6 +3,7 @@
 #pragma once
 #include "alertmanager/config/condition.h"
 #include "alertmanager/config/warnings/warnings.h"
+#include "base/env/files.h"
 
 struct warner {
     const struct config *config;

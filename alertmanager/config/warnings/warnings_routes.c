@@ -413,6 +413,7 @@ static void visit(struct tree *t, const struct route *r, const struct condition 
     warn_of_label_names(t->w, yaml_get(r->node, S("group_by")), r);
     for (size_t i = 0; i < r->written_count; i++) {
         const struct route *child = r->children[i];
+        env_file_task_yield(t->w->opt->env);
         struct arena_mark mark = arena_mark(&t->scratch);
         const struct condition *its =
             condition_and(c, t->facts[child->index].terms,

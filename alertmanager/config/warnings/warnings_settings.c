@@ -117,6 +117,7 @@ void warn_of_settings(struct warner *w)
         warn_of_masked_secrets(w, x.global);
     for (size_t i = 0; i < w->config->receiver_count; i++) {
         const struct config_receiver *r = &w->config->receivers[i];
+        env_file_task_yield(w->opt->env);
         for (size_t k = 0; r->is_routed && k < r->node->count; k++) {
             const struct yaml_member *m = &r->node->members[k];
             if (m->value->kind != YAML_SEQUENCE || m->is_replaced)

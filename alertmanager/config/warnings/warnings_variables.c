@@ -122,6 +122,9 @@ static void check_node(struct warner *w, const struct yaml_node *node, struct ma
 void warn_of_variables(struct warner *w)
 {
     defer(map_done) struct map seen = {0};
-    for (size_t i = 0; i < w->config->sources.count; i++)
-        check_node(w, w->config->sources.items[i]->yaml.root, &seen);
+    for (size_t i = 0; i < w->config->sources.count; i++) {
+        const struct yaml_source *file = &w->config->sources.items[i]->yaml;
+        if (str_find(file->text, '$') != STR_NONE)
+            check_node(w, file->root, &seen);
+    }
 }

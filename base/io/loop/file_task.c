@@ -100,6 +100,14 @@ static void pause_task(void)
     uv_sem_post(&running->has_paused);
 }
 
+void file_task_yield(void)
+{
+    if (!running || running->wait.is_canceled || (mono_ns)uv_hrtime() < running->wait.slow_at)
+        return;
+    pause_task();
+    await_turn(running);
+}
+
 static bool query_in_task(struct file_task *t, struct file_query q, dur_ns wait, struct buf *out,
                           struct err *err)
 {

@@ -120,6 +120,7 @@ extern _Thread_local const struct env *io_core_env; // set on the core thread
 
 struct file_task *file_task_start(struct env *env, struct task task, void (*on_done)(void *job));
 void file_task_cancel(struct file_task *t);
+void file_task_yield(void);
 bool io_may_block(void); // whether this thread may access the file system itself
 // Runs the query in the way that this thread may wait for it (base/env/files.h).
 bool io_query_file(struct file_query q, struct buf *out, struct err *err);

@@ -554,7 +554,8 @@ static bool next_document(struct builder *b, struct yaml_node **ret)
     map_clear(&b->anchors);
     for (;;) {
         defer(event_done) yaml_event_t event;
-        if (!next_event(b, &event) || !handle_event(b, &event))
+        if (!next_event(b, &event) || !checkpoint_pass(b->opt->checkpoint, 0, b->err) ||
+            !handle_event(b, &event))
             return false;
         if (event.type == YAML_DOCUMENT_END_EVENT && b->tag_error.code != ERR_NONE)
             return err_set(b->err, ERR_SYNTAX, "%.*s", STR(err_str(&b->tag_error)));

@@ -5,7 +5,7 @@
 // resolved here. Scalars keep their text, and get their type when they are bound.
 #pragma once
 #include "base/core/arena.h"
-#include "base/core/err.h"
+#include "base/core/checkpoint.h"
 
 #define YAML_DEPTH_MAX 100
 // The limit for the number of values with aliases and merge keys expanded, which stops "billion
@@ -23,16 +23,16 @@ enum yaml_style {
 struct yaml_source; // a file; see below
 
 struct yaml_node {
-    enum yaml_kind kind;   // YAML_NULL for a plain scalar that is empty, ~, null …
-    str text;              // scalar: as written, escapes resolved
-    str written;           // the text before base64 was decoded or variables were expanded
-    str tag;               // explicit tag ("!!str", "!!binary", …) or empty
-    bool is_plain;         // an unquoted scalar, which may resolve to a number, bool or null
-    bool is_expanded;      // it had variables (yaml_expand.h)
-    bool is_bare_key;      // a key without a value in a flow mapping, as in {a, b:c}
-    enum yaml_style style; // scalars only
-    uint32_t line, column; // from 1
+    enum yaml_kind kind : 8;   // YAML_NULL for a plain scalar that is empty, ~, null …
+    enum yaml_style style : 8; // scalars only
+    bool is_plain;             // an unquoted scalar, which may resolve to a number, bool or null
+    bool is_expanded;          // it had variables (yaml_expand.h)
+    bool is_bare_key;          // a key without a value in a flow mapping, as in {a, b:c}
+    uint32_t line, column;     // from 1
     uint32_t end_line, end_column; // the position after the node's last character
+    str text;                      // scalar: as written, escapes resolved
+    str written;                   // the text before base64 was decoded or variables were expanded
+    str tag;                       // explicit tag ("!!str", "!!binary", …) or empty
     struct yaml_node **items;      // sequence: count items
     struct yaml_member *members;   // mapping: count members, in order; merge keys applied
     size_t count;
@@ -72,6 +72,7 @@ struct yaml_options {
     struct yaml_error_place *ret_error_place; // if set, gets the exact place of an error
     // If set, yaml_parse stores the line of the first content after the first document, or else 0.
     uint32_t *ret_ignored_line;
+    struct checkpoint checkpoint; // for each node
 };
 
 // All documents of a text. Errors: ERR_SYNTAX ("yaml: line 3: mapping values are not allowed in

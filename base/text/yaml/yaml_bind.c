@@ -187,24 +187,6 @@ struct yaml_str_map yaml_str_map_merge(struct yaml_str_map under, struct yaml_st
     return merged;
 }
 
-// Merges the pairs that the map held before into *to. This is needed if the map's field occurs
-// twice in the YAML mapping.
-static void add_pairs(struct yaml_binder *b, const struct yaml_str_map *held,
-                      struct yaml_str_map *to)
-{
-    struct yaml_str_map new = *to;
-    to->items = arena_array(b->mem, struct yaml_str_pair, held->count + new.count);
-    to->count = 0;
-    for (size_t i = 0, j = 0; i < held->count || j < new.count;) {
-        int order = i == held->count ? 1
-                    : j == new.count ? -1
-                                     : str_cmp(held->items[i].key, new.items[j].key);
-        to->items[to->count++] = order < 0 ? held->items[i] : new.items[j];
-        i += order <= 0;
-        j += order >= 0;
-    }
-}
-
 static bool bind_str_map(struct yaml_binder *b, const struct yaml_node *node,
                          const struct yaml_field *f, struct yaml_str_map *to)
 {
@@ -225,8 +207,7 @@ static bool bind_str_map(struct yaml_binder *b, const struct yaml_node *node,
             to->count += !m->is_replaced;
     }
     yaml_str_map_sort(to);
-    if (held.count)
-        add_pairs(b, &held, to);
+    *to = yaml_str_map_merge(held, *to, b->mem); // the field may occur twice
     return true;
 }
 
@@ -260,9 +241,13 @@ static bool bind_list(struct yaml_binder *b, const struct yaml_node *node,
     }
     bool is_of_ptrs = f->type == YAML_T_PTR_LIST;
     size_t item_bytes = is_of_ptrs ? sizeof(void *) : f->sub->bytes;
+    if (!checkpoint_pass(b->checkpoint, node->count * item_bytes, &b->error))
+        return false;
     to->items = arena_array_bytes(b->mem, node->count, item_bytes);
     to->count = 0;
     yaml_each (i, node) {
+        if (!checkpoint_pass(b->checkpoint, 0, &b->error))
+            return false;
         void *slot = (char *)to->items + to->count * item_bytes, *item = slot;
         const struct yaml_node *value = node->items[i];
         bool is_null_ptr = is_of_ptrs && value->kind == YAML_NULL;

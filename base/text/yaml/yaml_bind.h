@@ -131,6 +131,7 @@ struct yaml_binder {
     // If set, it gets every problem and every error, and the binding goes on after each. A failed
     // item stays in its list as a null item. The result is then good for nothing but more checks.
     void (*on_error)(struct yaml_binder *, const struct yaml_error *);
+    struct checkpoint checkpoint; // for each list of structs, and each of its items
     const struct yaml_node *at; // the place of the next yaml_fail; a reader or check may refine it
     struct buf problems;        // lines "  line N: …"; emptied by yaml_bind
     size_t problem_count;

@@ -4,18 +4,17 @@
 #include "tests/golden/leading_phrase.h"
 
 // What is printed must load again and print the same.
-static const char *check_print(struct am_case *c, const struct config *config,
-                               enum matcher_mode mode)
+static const char *check_print(struct am_case *c, struct config *config, enum matcher_mode mode)
 {
     struct err err = ERR_INIT;
-    struct config *again = am_case_config(c, config->original, mode, &err);
+    struct config *again = am_case_config(c, config_printed(config), mode, &err);
     if (!again)
         return case_fail(c->mem, "printed text does not load: %.*s\n%.*s", STR(err_str(&err)),
-                         STR(config->original));
-    bool is_same = str_eq(again->original, config->original);
+                         STR(config_printed(config)));
+    bool is_same = str_eq(config_printed(again), config_printed(config));
     const char *why = is_same ? NULL
                               : case_fail(c->mem, "prints\n%.*s\nand then\n%.*s",
-                                          STR(config->original), STR(again->original));
+                                          STR(config_printed(config)), STR(config_printed(again)));
     config_unref(again);
     return why;
 }
@@ -49,8 +48,8 @@ static const char *check_verdict(struct am_case *c, const cJSON *v, str text)
     struct err err = ERR_INIT;
     struct config *config = am_case_config(c, text, mode, &err);
     const char *why = NULL;
-    if (config && !str_ends(config->original, printed_end(v, c->mem)))
-        why = case_fail(c->mem, "prints\n%.*s", STR(config->original));
+    if (config && !str_ends(config_printed(config), printed_end(v, c->mem)))
+        why = case_fail(c->mem, "prints\n%.*s", STR(config_printed(config)));
     else if (config && !is_good)
         why = "it loads";
     else if (config)

@@ -271,7 +271,7 @@ static void run_load(struct dialogue *d, str rest)
     struct config_options options = {.env = env, .log = &env->log};
     struct config *c = config_load(rest.n ? rest : d->input, S("etc/am.yml"), &options, &err);
     if (c)
-        buf_put(d->out, c->original);
+        buf_put(d->out, config_printed(c));
     else
         put_error(d, &err);
     config_unref(c);

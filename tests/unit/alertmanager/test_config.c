@@ -422,68 +422,68 @@ static void the_printed_text_has_defaults_and_no_secrets(void **state)
                "'http://u:hush@proxy:1'}\n"
                "time_intervals: [{name: offhours, time_intervals: [{months: [1]}]}]\n"
                "inhibit_rules: [{source_matchers: [a=b], target_match: {c: d}, equal: [e]}]\n");
-    assert_int_equal(str_find_str(c->original, S("hush")), STR_NONE);
-    size_t route = str_find_str(c->original, S("route:\n"));
-    check_str(str_skip(c->original, route), S("route:\n"
-                                              "  receiver: team-X\n"
-                                              "  group_by:\n"
-                                              "  - alertname\n"
-                                              "  - cluster\n"
-                                              "  continue: false\n"
-                                              "  routes:\n"
-                                              "  - receiver: team-Y\n"
-                                              "    matchers:\n"
-                                              "    - env!=\"dev\"\n"
-                                              "    - service=~\"foo1|foo2\"\n"
-                                              "    continue: true\n"
-                                              "  - group_by:\n"
-                                              "    - '...'\n"
-                                              "    match_re:\n"
-                                              "      service: ^(files|other)$\n"
-                                              "    mute_time_intervals:\n"
-                                              "    - offhours\n"
-                                              "    continue: false\n"
-                                              "  group_wait: 1s\n"
-                                              "inhibit_rules:\n"
-                                              "- source_matchers:\n"
-                                              "  - a=\"b\"\n"
-                                              "  target_match:\n"
-                                              "    c: d\n"
-                                              "  equal:\n"
-                                              "  - e\n"
-                                              "receivers:\n"
-                                              "- name: team-X\n"
-                                              "  labels:\n"
-                                              "    name: team-X\n"
-                                              "- name: team-Y\n"
-                                              "  labels:\n"
-                                              "    name: team-Y\n"
-                                              "  webhook_configs:\n"
-                                              "  - send_resolved: true\n"
-                                              "    http_config:\n"
-                                              "      authorization:\n"
-                                              "        type: Bearer\n"
-                                              "        credentials: <secret>\n"
-                                              "      follow_redirects: true\n"
-                                              "      enable_http2: true\n"
-                                              "      proxy_url: http://u:xxxxx@proxy:1\n"
-                                              "    url: <secret>\n"
-                                              "    url_file: \"\"\n"
-                                              "    max_alerts: 0\n"
-                                              "    timeout: 0s\n"
-                                              "templates: []\n"
-                                              "time_intervals:\n"
-                                              "- name: offhours\n"
-                                              "  time_intervals:\n"
-                                              "  - months: [\"1\"]\n"));
-    check_str(str_slice(c->original, 0, 31), S("global:\n  resolve_timeout: 10m\n"));
+    assert_int_equal(str_find_str(config_printed(c), S("hush")), STR_NONE);
+    size_t route = str_find_str(config_printed(c), S("route:\n"));
+    check_str(str_skip(config_printed(c), route), S("route:\n"
+                                                    "  receiver: team-X\n"
+                                                    "  group_by:\n"
+                                                    "  - alertname\n"
+                                                    "  - cluster\n"
+                                                    "  continue: false\n"
+                                                    "  routes:\n"
+                                                    "  - receiver: team-Y\n"
+                                                    "    matchers:\n"
+                                                    "    - env!=\"dev\"\n"
+                                                    "    - service=~\"foo1|foo2\"\n"
+                                                    "    continue: true\n"
+                                                    "  - group_by:\n"
+                                                    "    - '...'\n"
+                                                    "    match_re:\n"
+                                                    "      service: ^(files|other)$\n"
+                                                    "    mute_time_intervals:\n"
+                                                    "    - offhours\n"
+                                                    "    continue: false\n"
+                                                    "  group_wait: 1s\n"
+                                                    "inhibit_rules:\n"
+                                                    "- source_matchers:\n"
+                                                    "  - a=\"b\"\n"
+                                                    "  target_match:\n"
+                                                    "    c: d\n"
+                                                    "  equal:\n"
+                                                    "  - e\n"
+                                                    "receivers:\n"
+                                                    "- name: team-X\n"
+                                                    "  labels:\n"
+                                                    "    name: team-X\n"
+                                                    "- name: team-Y\n"
+                                                    "  labels:\n"
+                                                    "    name: team-Y\n"
+                                                    "  webhook_configs:\n"
+                                                    "  - send_resolved: true\n"
+                                                    "    http_config:\n"
+                                                    "      authorization:\n"
+                                                    "        type: Bearer\n"
+                                                    "        credentials: <secret>\n"
+                                                    "      follow_redirects: true\n"
+                                                    "      enable_http2: true\n"
+                                                    "      proxy_url: http://u:xxxxx@proxy:1\n"
+                                                    "    url: <secret>\n"
+                                                    "    url_file: \"\"\n"
+                                                    "    max_alerts: 0\n"
+                                                    "    timeout: 0s\n"
+                                                    "templates: []\n"
+                                                    "time_intervals:\n"
+                                                    "- name: offhours\n"
+                                                    "  time_intervals:\n"
+                                                    "  - months: [\"1\"]\n"));
+    check_str(str_slice(config_printed(c), 0, 31), S("global:\n  resolve_timeout: 10m\n"));
 
     struct err err = ERR_INIT;
     struct fake_env *fake = *state;
-    struct config *again =
-        config_load(c->original, S("am.yml"), &(struct config_options){.env = &fake->env}, &err);
+    struct config *again = config_load(config_printed(c), S("am.yml"),
+                                       &(struct config_options){.env = &fake->env}, &err);
     check_err(&err, "");
-    check_str(again->original, c->original);
+    check_str(config_printed(again), config_printed(c));
     config_unref(again);
     config_unref(c);
 }
@@ -540,8 +540,8 @@ static void blocks_and_labels_are_printed_as_written(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         defer(config_unref_p) struct config *c = load_good(state, cases[i].text);
-        if (str_find_str(c->original, str_c(cases[i].part)) == STR_NONE)
-            fail_msg("%.*s", STR(c->original));
+        if (str_find_str(config_printed(c), str_c(cases[i].part)) == STR_NONE)
+            fail_msg("%.*s", STR(config_printed(c)));
     }
 }
 

@@ -252,8 +252,8 @@ static void a_variable_is_a_number_only_where_one_is_needed(void **state)
              "receivers:\n- name: r\n  telegram_configs:\n  - chat_id: ${ID}\n    bot_token: t\n"
              "  webhook_configs:\n  - url: http://a\n    payload:\n      id: ${ID}\n"),
         S(""));
-    check_has(w->config->original, "chat_id: -42\n", true);
-    check_has(w->config->original, "id: \"-42\"\n", true);
+    check_has(config_printed(w->config), "chat_id: -42\n", true);
+    check_has(config_printed(w->config), "id: \"-42\"\n", true);
 }
 
 static void each_bad_variable_is_an_error(void **state)
@@ -292,9 +292,9 @@ static void included_files_follow_in_order(void **state)
     assert_int_equal(w->config->rule_count, 1);
 
     struct config *merged =
-        config_load(w->config->original, S(""), &(struct config_options){0}, NULL);
-    check_str(merged->original, w->config->original);
-    check_has(merged->original, "include", false);
+        config_load(config_printed(w->config), S(""), &(struct config_options){0}, NULL);
+    check_str(config_printed(merged), config_printed(w->config));
+    check_has(config_printed(merged), "include", false);
     config_unref(merged);
 
     load(w, "include: ['t/*.yml', t/a.yml]\n" TAIL); // a catch-all that the wildcard matches too
@@ -315,7 +315,7 @@ static void an_include_confines_its_files(void **state)
     check_str(routes[2]->key, S("{}/{x=\"1\"}"));
     assert_int_equal(w->config->rules[0].source.count, 1);
     assert_int_equal(w->config->rules[0].target.count, 2);
-    check_has(w->config->original, "target_matchers:\n  - team=~\"a|c\"\n", true);
+    check_has(config_printed(w->config), "target_matchers:\n  - team=~\"a|c\"\n", true);
     config_warnings(w->config, &(struct warning_options){.env = &w->fake.env}, &w->findings);
     check_str(printed(w), S(""));
 

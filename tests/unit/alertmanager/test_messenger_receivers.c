@@ -164,8 +164,8 @@ static void receivers_are_printed_with_what_they_inherit(void **state)
         fake_env_init(&fake);
         struct config *c = load(&fake, CASES[i][0], CASES[i][1], CASES[i][2], &err);
         check_err(&err, "");
-        if (str_find_str(c->original, str_c(CASES[i][3])) == STR_NONE)
-            check_str(c->original, str_c(CASES[i][3]));
+        if (str_find_str(config_printed(c), str_c(CASES[i][3])) == STR_NONE)
+            check_str(config_printed(c), str_c(CASES[i][3]));
         config_unref(c);
         fake_env_done(&fake);
     }

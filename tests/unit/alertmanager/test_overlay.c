@@ -75,9 +75,9 @@ static void options_fill_gaps_and_print_no_secret(UNUSED void **state)
     const struct webhook_conf *a = c->receivers[0].integrations[0]->conf;
     const struct webhook_conf *b = c->receivers[1].integrations[0]->conf;
     assert_true(a->include_links && a->max_alerts == 3 && !b->include_links);
-    assert_true(str_contains(c->original, S("http_config: <secret>")));
-    assert_false(str_contains(c->original, S("hunter2")));
-    defer(config_unref_p) struct config *printed = load(c->original, S("{}"), NULL);
+    assert_true(str_contains(config_printed(c), S("http_config: <secret>")));
+    assert_false(str_contains(config_printed(c), S("hunter2")));
+    defer(config_unref_p) struct config *printed = load(config_printed(c), S("{}"), NULL);
     assert_int_equal(printed->receiver_count, 4);
 }
 
@@ -255,7 +255,7 @@ static void every_alert_keeps_its_receivers_and_keys(UNUSED void **state)
         defer(config_unref_p) struct config *plain =
             config_load(buf_str(&main), S("am.yml"), &(struct config_options){0}, NULL);
         defer(config_unref_p) struct config *c = load(buf_str(&main), buf_str(&overlay), NULL);
-        assert_true(str_starts(c->original, plain->original));
+        assert_true(str_starts(config_printed(c), config_printed(plain)));
         for (size_t i = 0; i < 9; i++) {
             struct label pairs[] = {{S("x"), values[i / 3]}, {S("y"), values[i % 3]}};
             defer(labels_unref_p) struct labels *labels = labels_get(&store, pairs, 2);

@@ -97,7 +97,7 @@ static void check_printed(const char *global, const char *kind, const char *sett
     fake_env_init(&fake);
     struct config *c = load(&fake, global, kind, settings, &err);
     check_err(&err, "");
-    str printed = c->original;
+    str printed = config_printed(c);
     printed = str_skip(printed, str_find_str(printed, S("_configs:\n")) + 10);
     printed = str_slice(printed, 0, str_find_str(printed, S("templates:")));
     check_str(printed, str_c(want));

@@ -132,7 +132,7 @@ static void oauth2_takes_the_place_of_secrets(void **state)
         assert_int_equal(c->oauth2->auth, HTTPCONF_OAUTH2);
         check_str(c->oauth2->oauth2->token_url, S("https://t/"));
         check_str(c->oauth2->oauth2->client_secret.text, S("s3cret"));
-        str shown = l.config->original;
+        str shown = config_printed(l.config);
         assert_true(str_find_str(shown, S("auth_oauth2:\n")) != STR_NONE);
         assert_true(str_find_str(shown, S("client_secret: <secret>")) != STR_NONE);
         assert_true(str_find_str(shown, S("s3cret")) == STR_NONE);
@@ -189,7 +189,7 @@ static void it_is_shown_with_what_it_inherited(void **state)
     struct loaded l;
     load_good(&l, "{smtp_smarthost: 'a:25', smtp_auth_password: pw}",
               "{to: a@b, from: c@d, text: t, threading: {enabled: true, thread_by_date: none}}");
-    str shown = l.config->original;
+    str shown = config_printed(l.config);
     str part = str_skip(shown, str_find_str(shown, S("  email_configs:")));
     part = str_slice(part, 0, str_find_str(part, S("templates:")));
     check_str(part, S("  email_configs:\n"
@@ -226,7 +226,7 @@ static void who_is_in_no_route_is_shown_without_the_usual_headers(void **state)
                       "receivers: [{name: used}, {name: spare, email_configs: [{to: t}]}]\n"),
                     S("/am.yml"), &opt, &l.err);
     check_err(&l.err, "");
-    assert_true(str_find_str(l.config->original, S("Subject")) == STR_NONE);
+    assert_true(str_find_str(config_printed(l.config), S("Subject")) == STR_NONE);
     check_str(header(l.config->receivers[1].integrations[0]->conf, "To"), S("t")); // all the same
     unload(&l);
 }

@@ -32,14 +32,14 @@ static void check_good(const char *text, const char *want, const char *absent)
     fake_env_init(&f);
     struct config *config = load(&f, text, &err);
     check_err(&err, "");
-    if (str_find_str(config->original, str_c(want)) == STR_NONE)
-        check_str(config->original, str_c(want));
-    if (absent && str_find_str(config->original, str_c(absent)) != STR_NONE)
-        fail_msg("%s in:\n%.*s", absent, STR(config->original));
+    if (str_find_str(config_printed(config), str_c(want)) == STR_NONE)
+        check_str(config_printed(config), str_c(want));
+    if (absent && str_find_str(config_printed(config), str_c(absent)) != STR_NONE)
+        fail_msg("%s in:\n%.*s", absent, STR(config_printed(config)));
     struct arena mem = {0};
-    struct config *again = load(&f, arena_c(&mem, config->original), &err);
+    struct config *again = load(&f, arena_c(&mem, config_printed(config)), &err);
     check_err(&err, "");
-    check_str(again->original, config->original);
+    check_str(config_printed(again), config_printed(config));
     config_unref(again);
     config_unref(config);
     arena_done(&mem);
