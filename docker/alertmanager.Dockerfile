@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# alertmanager and amtool, in the place of prom/alertmanager: docs/guides/containers.md.
+# alertmanager and amtool, in the place of prom/alertmanager: docs/guides/install.md.
 #
 # docker/build.sh builds it, with the commit and the tags.
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Builds the three images, with the tags that the chart, the manifests and the operators ask for: see docs/guides/containers.md.
+# Builds the three images, with the tags that the chart, the manifests and the operators ask for: see docs/guides/install.md.
 #
 #   docker/build.sh                                        as localhost/tocsin/<program>
 #   docker/build.sh --push registry.example.org/tocsin     and pushes them

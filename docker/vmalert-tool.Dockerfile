@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# vmalert-tool, in the place of victoriametrics/vmalert-tool: docs/guides/containers.md.
+# vmalert-tool, in the place of victoriametrics/vmalert-tool: docs/guides/install.md.
 #
 # docker/build.sh builds it, with the commit and the tags.
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# vmalert, in the place of victoriametrics/vmalert: docs/guides/containers.md.
+# vmalert, in the place of victoriametrics/vmalert: docs/guides/install.md.
 #
 # docker/build.sh builds it, with the commit and the tags.
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The traffic of clusters of several sizes, for docs/guides/clusters.md. Each size takes four minutes for each load.
+"""The traffic of clusters of several sizes, for docs/guides/scaling.md. Each size takes four minutes for each load.
 
     TOCSIN_BIN=build/opt/bin tests/bench/gossip_traffic.py 3 7
 

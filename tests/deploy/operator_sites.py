@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Installations that follow the commands of docs/guides/production.md and operators.md, for test_operators.py.
+"""Installations that follow the commands of production.md, operators.md and kubernetes.md in docs/guides, for test_operators.py.
 
 Each story below has a namespace of its own, and uses the real timers. A new alert begins every 30 s, with a name and therefore
 a group of its own. Each of those alerts must page, a silenced alert must never page, and no site may get another site's alert.
@@ -274,9 +274,9 @@ def victoriametrics_running(site):
     site.begin_alerts()
     for index, name in enumerate(("pods", "storage")):
         with site.step(name, alertmanager=3):
-            site.follow("production.md", "Steps with the VictoriaMetrics operator", index)
+            site.follow("operators.md", "Steps with the VictoriaMetrics operator", index)
     with site.step("file", alertmanager=3, vmalert=2):
-        site.follow("production.md", "Steps with the VictoriaMetrics operator", 2)
+        site.follow("operators.md", "Steps with the VictoriaMetrics operator", 2)
     site.wait_heartbeat()
     with site.step("back", may_duplicate=True, alertmanager=3, vmalert=2):
         site.follow("operators.md", "Back under the VictoriaMetrics operator")
@@ -304,7 +304,7 @@ def prometheus_running(site):
     site.begin_alerts()
     for index, name in enumerate(("pods", "storage", "file")):
         with site.step(name, alertmanager=3):
-            site.follow("production.md", "Steps with the Prometheus operator", index)
+            site.follow("operators.md", "Steps with the Prometheus operator", index)
     with site.step("back", may_duplicate=True, alertmanager=3):
         site.follow("operators.md", "Back under the Prometheus operator")
 
@@ -312,11 +312,11 @@ def prometheus_running(site):
 def prometheus_pending(site):
     """The first try of step 2 asks for more storage than any volume has, and the guide's way out keeps the silence."""
     heading, patch = "Steps with the Prometheus operator", site.folder / "docker/production/steps/prometheus-2-storage.yaml"
-    commands, correct = examples("production.md", heading, "sh")[1], patch.read_text()
+    commands, correct = examples("operators.md", heading, "sh")[1], patch.read_text()
     site.install_upstream("alertmanager", 2)
     site.begin_alerts()
     with site.step("pods", alertmanager=3):
-        site.follow("production.md", heading, 0)
+        site.follow("operators.md", heading, 0)
     patch.write_text(correct.replace("1Gi", "100Gi"))
     with site.test.assertRaisesRegex(Failure, "timed out"):
         site.shell(commands.replace("5m", "20s"))
@@ -381,10 +381,10 @@ def chart_running(site):
     site.add_silence()
     site.wait_page(1)
     with site.step("storage", alertmanager=3):
-        site.follow("production.md", "Steps with the chart", 0)
+        site.follow("kubernetes.md", "Steps with the chart", 0)
     for index, name in enumerate(("stages", "values"), 1):
         with site.step(name, alertmanager=3):
-            site.follow("production.md", "Steps with the chart", index)
+            site.follow("kubernetes.md", "Steps with the chart", index)
     site.wait_heartbeat()
 
 

@@ -103,7 +103,8 @@ class Production(unittest.TestCase):
         self.sink.wait(1, name="ChatTest", peer="chat")
 
     def test_the_guide_names_files_that_exist(self):
-        paths = set(re.findall(r"docker/[\w./-]*\w", (GUIDES / "production.md").read_text()))
+        text = "".join((GUIDES / page).read_text() for page in ("production.md", "operators.md", "kubernetes.md"))
+        paths = set(re.findall(r"docker/[\w./-]*\w", text))
         self.assertEqual([path for path in paths if not (ROOT / path).exists()], [])
 
     def test_the_additions_for_kube_prometheus(self):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The recipes of docs/guides/chat-services.md, against mocks of the services. Only hosts and paths are replaced."""
+"""The recipes of docs/guides/webhooks.md, against mocks of the services. Only hosts and paths are replaced."""
 
 import itertools
 import json
@@ -12,7 +12,7 @@ import urllib.parse
 import json_server
 from harness import World, alert, wait_for
 
-GUIDE = (pathlib.Path(__file__).parents[2] / "docs/guides/chat-services.md").read_text(encoding="utf-8")
+GUIDE = (pathlib.Path(__file__).parents[2] / "docs/guides/webhooks.md").read_text(encoding="utf-8")
 ROUTE = "route: {receiver: %s, group_by: [alertname], group_wait: 0s, group_interval: 1s}\n"
 
 
@@ -115,7 +115,7 @@ def recipe(world, title, address):
     """Writes the files that a section of the guide asks for, and returns its configuration."""
     name = title.lower().replace(" ", "-")
     section = re.sub(r"https://[^/]+", f"http://{address}", GUIDE.split(f"\n## {title}\n")[1].split("\n## ")[0])
-    world.write("chat.tmpl", GUIDE.split("```\n")[1])
+    world.write("chat.tmpl", GUIDE.split("\n\n```\n")[1].split("```")[0])
     world.write(f"{name}-token", "TOKEN\n")
     if url := re.search("`(http://.*?)`", section):
         world.write(f"{name}-url", url[1] + "\n")

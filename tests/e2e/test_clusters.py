@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The recipes of docs/guides/clusters.md, from its text. Only addresses, paths and timers are replaced."""
+"""The recipes of docs/guides/scaling.md, from its text. Only addresses, paths and timers are replaced."""
 
 import json
 import os
@@ -14,7 +14,7 @@ from guide_text import examples, replaced
 from harness import World, holds, request, under_load, wait_for
 from listed_series import ListedSeries
 
-PAGE = "clusters.md"
+PAGE = "scaling.md"
 REGIONS, DIVIDING = "One cluster in each region", "Dividing alerts by a label"
 
 

@@ -122,7 +122,7 @@ class Guides(unittest.TestCase):
 
     def test_on_call_climbs_the_ladder_unless_acknowledged_and_reminds(self):
         am = self.serve_ladder("1h")
-        show_routes, rehearse = blocks("on-call.md", "sh")
+        show_routes, rehearse = examples("on-call.md", "Rehearse it", "sh")
         self.assertIn("on-call,team-lead,manager", self.shell(show_routes))
         am.post_alerts([disk_full(severity="page")])
         self.press_acknowledge(am, re.search(r'href="(\S+)">Acknowledge', self.sink.wait(1)[0].body["text"])[1])
@@ -149,13 +149,13 @@ class Guides(unittest.TestCase):
     def test_silences_and_acknowledgements(self):
         am = self.world.alertmanager("am", am_config(self.sink.url("team")), cluster=False).start()
         am.post_alerts([disk_full(team="db")])
-        acknowledge, silence = blocks("silences.md", "sh")
+        acknowledge, silence, *_ = blocks("silences.md", "sh")
         self.assertIn("extending the volume", self.shell(acknowledge.partition("amtool ack undo")[0], am))
         self.assertIn("database upgrade", self.shell(silence, am))
 
     def test_maintenance(self):
-        weekly, tests, known, playbook = blocks("maintenance.md", "yaml")
-        check, copy = blocks("maintenance.md", "sh")
+        *_, weekly, tests, known, playbook = blocks("silences.md", "yaml")
+        *_, check, copy = blocks("silences.md", "sh")
         config = am_config(self.sink.url("team"))
         for name, text in (("alertmanager.yml", config), ("overlay.yml", weekly), ("maintenance_test.yml", tests)):
             self.world.write(name, text)
@@ -251,7 +251,7 @@ class Guides(unittest.TestCase):
     def test_two_prometheus_servers_send_one_alert(self):
         ams = [self.world.alertmanager(name, am_config(self.sink.url(name)), cluster=False).start() for name in "ab"]
         self.world.write("rules.yml", "groups: [{name: g, interval: 1s, rules: [{alert: Down, expr: vector(1)}]}]")
-        text, = blocks("prometheus.md", "yaml")
+        text, = blocks("high-availability.md", "yaml")
         for number, am in enumerate(ams):
             text = text.replace(f"am-{number}.example.org:9093", am.address)
         for replica in "ab":

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The recipe of docs/guides/rotation.md pages exactly one receiver at any time. Only addresses, dates and timers are replaced."""
+"""The rotation of docs/guides/on-call.md pages exactly one receiver at any time. Only addresses, dates and timers are replaced."""
 
 import datetime
 import json
@@ -12,7 +12,7 @@ import yaml
 from guide_text import examples
 from harness import World, alert, holds, request
 
-PAGE = "rotation.md"
+PAGE = "on-call.md"
 DUTY = ["ana"] * 7 + ["ben"] * 7 + ["cem"] * 7 + ["ana"] * 7  # from 1 March
 SWAPPED = {10: "cem", 17: "ben"}
 
@@ -20,7 +20,7 @@ SWAPPED = {10: "cem", 17: "ben"}
 class Rotation(unittest.TestCase):
     def setUp(self):
         self.world = self.enterContext(World())
-        self.recipe, = examples(PAGE, "The configuration", "yaml")
+        self.recipe, = examples(PAGE, "A weekly rotation", "yaml")
         self.world.write("alertmanager.yml", self.recipe)
 
     def shell(self, commands):

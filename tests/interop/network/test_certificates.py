@@ -14,7 +14,7 @@ V = ssl.TLSVersion
 AT_ONCE = 16  # handshakes, which one Python process serves
 EITHER = (DELIVERED, FAILED)
 RSA = leaf(key="rsa")
-OPENSSL = "OpenSSL verifies certificates, and docs/reference/compatibility.md lists the difference."
+OPENSSL = "OpenSSL verifies certificates, and docs/internals/differences.md lists the difference."
 OLDER_GO = "Older versions of Go accept it."
 BY_VERSION = dict.fromkeys(["wildcard-alone", "wildcard-over-excluded-name", "required-policy-missing", "rsa-512-root"], OLDER_GO)
 
