@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The rotation of docs/guides/on-call.md pages exactly one receiver at any time. Only addresses, dates and timers are replaced."""
+"""The rotation of docs/guides/on-call.md always pages exactly one receiver. Only addresses, dates and timers are replaced."""
 
 import datetime
 import json
