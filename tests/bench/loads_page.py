@@ -119,7 +119,7 @@ def start_side(t: Trial, side: str, witness: Witness, storage: str) -> None:
     am.argv[0] = am.argv[0] if am.packaged else f"{folder}/alertmanager"
     notifiers = [am.start().address, witness.address]
     if side != "prometheus":
-        flags = [f"-remoteWrite.url=http://{storage}"] + ["-rule.promptDelay=15s"] * (side == "prompt")
+        flags = [f"-remoteWrite.url=http://{storage}"] + ["-rule.promptDelay=30s"] * (side == "prompt")
         if side == "upstream" and "rule.evalDelay" not in usage(harness.VMALERT_PACKAGED):
             flags += ["-datasource.lookback=30s", "-datasource.queryStep=5m"]  # as later releases have by default
         program = harness.VMALERT_PACKAGED if side == "upstream" else f"{folder}/vmalert"
