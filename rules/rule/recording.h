@@ -45,6 +45,6 @@ bool recording_apply_slice(struct recording_rule *r, const struct query_result *
 bool recording_put_series(const struct recording_rule *r, const struct query_result *result,
                           size_t *place, struct series_list *out);
 
-// Replays the rule: writes every sample, and no stale markers.
+// Replays the rule: writes every sample, and no stale markers. `out` borrows from the result.
 bool recording_replay(struct recording_rule *r, const struct query_result *result,
-                      struct arena *mem, struct series_list *out, struct err *err);
+                      struct series_list *out, struct err *err);

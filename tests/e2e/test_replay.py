@@ -25,11 +25,14 @@ groups:
 
 
 class Server(mock_http.Server):
-    """A datasource and a storage in one: every query has one series with a sample at its start."""
+    """A datasource and a storage in one: every query has the same result."""
 
-    def __init__(self, write_status=204, query_status=200):
+    def __init__(self, write_status=204, query_status=200, series=1, samples=1):
         self.queries, self.writes = [], 0
         server = self
+        values = [[1620717703 + 60 * i, "1"] for i in range(samples)]
+        matrix = json.dumps({"status": "success", "data": {"resultType": "matrix", "result": [
+            {"metric": {"job": "a" * 300, "instance": str(i)}, "values": values} for i in range(series)]}})
 
         class Handler(mock_http.Handler):
             def do_POST(self):
@@ -41,9 +44,7 @@ class Server(mock_http.Server):
                     return
                 args = dict(urllib.parse.parse_qsl(url.query or body.decode()))
                 server.queries.append(args)
-                matrix = {"status": "success", "data": {"resultType": "matrix", "result": [
-                    {"metric": {"job": "a"}, "values": [[1620717703, "1"]]}]}}
-                self.respond(query_status, json.dumps(matrix).encode())
+                self.respond(query_status, matrix)
 
             do_GET = do_POST
 
@@ -79,6 +80,13 @@ class Replay(unittest.TestCase):
         self.assertEqual(asked[:2], [("sum(up)", "2021-05-11T07:21:43Z", "2021-05-11T07:41:43Z", "60s", "1"),
                                      ("sum(up)", "2021-05-11T07:41:43Z", "2021-05-11T07:51:43Z", "60s", "1")])
         self.assertEqual(len(asked), 4)
+
+    def test_a_wide_rule_needs_few_requests_and_no_room_in_the_queue(self):
+        with Server(series=300, samples=1000) as server:
+            run = self.replay(server, "-remoteWrite.url=" + server.url, "-remoteWrite.maxQueueSize=10")
+        self.assertEqual(run.returncode, 0, run.stderr)
+        self.assertIn("generated 1800000 samples", run.stderr)
+        self.assertLess(server.writes, 30)
 
     def test_failures(self):
         with Server() as server:

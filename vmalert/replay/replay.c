@@ -8,7 +8,10 @@
 struct piece { // one range query for a part of a rule's time range
     struct rule_run *run;
     struct query *query;
-    struct timer retry;
+    struct timer timer; // for the next attempt, or while remote write is busy
+    struct arena mem;   // holds `out`
+    struct series_list out;
+    size_t pushed; // the number of series in `out` that remote write has taken
     time_ns start, end;
     int64_t attempt;
     bool is_busy;
@@ -36,7 +39,7 @@ struct replay {
     struct rule_run *runs;
     size_t run_count, open; // open: the number of rules in progress
     struct timer timer;     // schedules the start, the pauses and the end
-    uint64_t samples, pieces_done;
+    uint64_t pieces_done;
     struct err err;
 };
 
@@ -130,8 +133,8 @@ static void cancel_pieces(struct rule_run *run)
         struct piece *p = &run->pieces[i];
         if (p->query)
             r->opt->datasource.cancel(take(&p->query));
-        env_timer_cancel(r->shared->env, &p->retry);
-        p->is_busy = false;
+        env_timer_cancel(r->shared->env, &p->timer);
+        arena_done(&p->mem);
     }
 }
 
@@ -161,7 +164,7 @@ void replay_free(struct replay *r)
 static void on_end(void *owner)
 {
     const struct replay *r = owner;
-    r->on_done(r->owner, r->samples, &r->err);
+    r->on_done(r->owner, &r->err);
 }
 
 static void end(struct replay *r)
@@ -184,20 +187,15 @@ static void fail(struct rule_run *run, struct err *err)
 // ---- range queries ------------------------------------------------------------------------------
 
 static void start_pieces(struct rule_run *run);
-static void send_query(struct piece *p);
 
 static void piece_done(struct piece *p)
 {
     struct rule_run *run = p->run;
-    p->is_busy = false;
+    arena_done(&p->mem);
+    *p = (struct piece){.end = p->end};
     run->open--;
     run->replay->pieces_done += p->end > run->pushed_until;
     start_pieces(run);
-}
-
-static void on_retry(void *owner)
-{
-    send_query(owner);
 }
 
 static void query_failed(struct piece *p, int status, const struct err *why)
@@ -223,54 +221,63 @@ static void query_failed(struct piece *p, int status, const struct err *why)
         fail(p->run, &err);
         return;
     }
-    env_timer_after(env, &p->retry, REPLAY_RETRY_PAUSE);
+    env_timer_after(env, &p->timer, REPLAY_RETRY_PAUSE);
 }
 
-static bool apply(struct piece *p, const struct query_result *result, struct arena *mem,
-                  struct series_list *out, struct err *err)
+static void push_series(void *owner)
+{
+    struct piece *p = owner;
+    const struct replay *r = p->run->replay;
+    struct err err = ERR_INIT;
+    while (p->pushed < p->out.count) {
+        if (r->opt->is_busy(r->opt->owner)) {
+            env_timer_after(r->shared->env, &p->timer, REPLAY_BUSY_PAUSE);
+            return;
+        }
+        if (!r->opt->push(r->opt->owner, &p->out.items[p->pushed++], &err)) {
+            err_wrap(&err, "remote write failure");
+            fail(p->run, &err);
+            return;
+        }
+    }
+    piece_done(p);
+}
+
+static bool apply(struct piece *p, const struct query_result *result, struct err *err)
 {
     struct any_rule *rule = &p->run->rule;
-    struct rule_queries queries = {.mem = mem,
-                                   .rejection = "`query` template isn't supported in replay mode"};
+    p->out.mem = &p->mem;
     if (rule->recording)
-        return recording_replay(rule->recording, result, mem, out, err);
-    return alerting_replay(rule->alerting, result, p->start, p->end, 0, &queries, mem, out, NULL,
-                           err);
+        return recording_replay(rule->recording, result, &p->out, err);
+    return alerting_replay(rule->alerting, result, p->start, p->end, &p->out, err);
 }
 
 static void on_response(void *owner, const struct query_outcome *outcome, const struct err *err)
 {
     struct piece *p = owner;
-    struct replay *r = p->run->replay;
     p->query = NULL;
     if (!outcome->result) {
         query_failed(p, outcome->status, err);
         return;
     }
+    p->mem = *outcome->mem;
+    *outcome->mem = (struct arena){0};
     struct err why = ERR_INIT;
-    struct series_list out = {.mem = outcome->mem};
-    bool ok = apply(p, outcome->result, outcome->mem, &out, &why);
-    if (p->end <= p->run->pushed_until)
-        out.count = 0;
-    if (ok && out.count && !r->opt->push(r->opt->owner, out.items, out.count, &why))
-        ok = err_wrap(&why, "remote write failure");
-    if (!ok) {
+    if (!apply(p, outcome->result, &why)) {
         fail(p->run, &why);
         return;
     }
-    for (size_t i = 0; i < out.count; i++)
-        r->samples += out.items[i].sample_count;
-    piece_done(p);
+    if (p->end <= p->run->pushed_until)
+        p->out.count = 0;
+    timer_init(&p->timer, push_series, p);
+    push_series(p);
 }
 
-static void send_query(struct piece *p)
+static void send_query(void *owner)
 {
+    struct piece *p = owner;
     struct replay *r = p->run->replay;
     const struct group_conf *g = group_of(r);
-    if (r->opt->is_busy && r->opt->is_busy(r->opt->owner)) {
-        env_timer_after(r->shared->env, &p->retry, REPLAY_BUSY_PAUSE);
-        return;
-    }
     struct query_request request =
         rule_group_request(g, any_rule_widest_expr(&p->run->rule), p->end);
     request.is_range = true;
@@ -287,7 +294,7 @@ static void start_piece(struct rule_run *run, struct piece *p)
     struct replay *r = run->replay;
     *p = (struct piece){.run = run, .is_busy = true, .start = run->next};
     p->end = MIN(add_saturated(run->next, piece_length(r)), r->opt->to.t);
-    timer_init(&p->retry, on_retry, p);
+    timer_init(&p->timer, send_query, p);
     run->next = p->end;
     run->open++;
     send_query(p);
@@ -298,8 +305,7 @@ static void start_piece(struct rule_run *run, struct piece *p)
 static bool waits_for_results(struct replay *r)
 {
     bool was_sending = r->was_sending;
-    r->was_sending =
-        r->opt->rules_delay > 0 && r->opt->is_sending && r->opt->is_sending(r->opt->owner);
+    r->was_sending = r->opt->rules_delay > 0 && r->opt->is_sending(r->opt->owner);
     if (r->was_sending || was_sending)
         schedule(r, r->was_sending ? REPLAY_BUSY_PAUSE : r->opt->rules_delay);
     return r->was_sending || was_sending;
@@ -363,10 +369,7 @@ static void make_run(struct replay *r, const struct rule_conf *conf)
     if (!is_chained)
         run->next = run->pushed_until;
     run->piece_count = is_chained ? 1 : (size_t)CLAMP(r->opt->rule_concurrency, 1, 1000);
-    run->pieces = mem_array(struct piece, run->piece_count);
-    memset(run->pieces, 0, run->piece_count * sizeof(*run->pieces));
-    for (size_t i = 0; i < run->piece_count; i++)
-        timer_init(&run->pieces[i].retry, on_retry, &run->pieces[i]);
+    run->pieces = mem_zalloc(run->piece_count * sizeof(*run->pieces));
 }
 
 static void start_group(struct replay *r)
@@ -392,7 +395,10 @@ static void on_step(void *owner)
     if (waits_for_results(r))
         return;
     if (r->group >= r->files->group_count) {
-        end(r);
+        if (r->opt->is_sending(r->opt->owner))
+            schedule(r, REPLAY_BUSY_PAUSE);
+        else
+            end(r);
         return;
     }
     if (!r->runs)

@@ -3,7 +3,9 @@
 //
 // Groups run one after another. Within a group, rules run one at a time with a pause after each;
 // without a pause, they run with the group's concurrency. A rule's range is queried in pieces of
-// max_datapoints points, each including both of its ends.
+// max_datapoints points, each including both of its ends. A piece's result is passed to remote
+// write as fast as that takes it, so the memory depends on neither the range nor the storage's
+// speed.
 #pragma once
 #include "rules/group/evaluation.h"
 
@@ -25,20 +27,20 @@ struct replay_options {
     int64_t rule_concurrency;
     bool continues_with_errors; // skip the time ranges whose query is rejected (HTTP 400, 422)
     struct datasource datasource;
-    bool (*push)(void *owner, const struct series *series, size_t count, struct err *err);
-    bool (*is_busy)(void *owner); // while true, no query starts; may be NULL
+    bool (*push)(void *owner, const struct series *series, struct err *err); // of one series
+    bool (*is_busy)(void *owner); // While this is true, nothing is pushed.
     // Returns whether remote write is still sending. The pause after a rule starts only once this
-    // is false, because the next rule may read the results. May be NULL.
+    // is false, because the next rule may read the results. The end of the replay waits too.
     bool (*is_sending)(void *owner);
     void (*print)(void *owner, str text);
     void *owner;
 };
 
 #define REPLAY_RETRY_PAUSE DUR_SECONDS(1)
-#define REPLAY_BUSY_PAUSE  DUR_MS(100)
+#define REPLAY_BUSY_PAUSE  DUR_MS(10)
 
-// `samples` is the number written. `err` is ERR_NONE, or what ended the replay (`rule "R": …`).
-typedef void replay_done_fn(void *owner, uint64_t samples, const struct err *err);
+// `err` is ERR_NONE, or what ended the replay (`rule "R": …`).
+typedef void replay_done_fn(void *owner, const struct err *err);
 
 // Parses -replay.timeFrom and -replay.timeTo (empty: now) into `opt`, and validates them. Errors:
 // "failed to parse replay.timeFrom="x": …", "replay.timeTo=… must be bigger than …".

@@ -15,7 +15,6 @@ struct replay_job {
     struct replay_options options;
     struct replay *replay;
     uint64_t samples; // pushed so far
-    bool is_over;     // No more samples will be pushed.
     struct err err;   // why the replay failed, or ERR_NONE
     size_t draining;  // the number of targets still draining
 
@@ -54,23 +53,21 @@ static void print(void *owner, str text)
 
 // ---- writing -----------------------------------------------------------------------------------
 
-static bool push(void *owner, const struct series *series, size_t count, struct err *err)
+static bool push(void *owner, const struct series *series, struct err *err)
 {
     struct replay_job *job = owner;
-    job->samples += count;
-    return job->app->hooks.push(job->app, series, count, 0, err);
+    job->samples += series->sample_count;
+    return job->app->hooks.push(job->app, series, 1, 0, err);
 }
 
-// Delays the next query while a queue is filling up, so that no samples are dropped.
 static bool is_busy(void *owner)
 {
     const struct replay_job *job = owner;
     for (size_t i = 0; i < job->app->write.count; i++) {
-        const struct write_target *t = &job->app->write.items[i];
-        struct remote_write_stats s = remote_write_stats(t->writer);
-        if (s.queued > t->backlog_max ||
-            (s.pending > 0 && s.disk_bytes > t->opt.disk_bytes_max / 2))
+        if (remote_write_is_full(job->app->write.items[i].writer)) {
+            job->app->hooks.flush(job->app);
             return true;
+        }
     }
     return false;
 }
@@ -78,9 +75,15 @@ static bool is_busy(void *owner)
 static bool is_sending(void *owner)
 {
     const struct replay_job *job = owner;
-    for (size_t i = 0; i < job->app->write.count; i++)
-        remote_write_flush(job->app->write.items[i].writer);
-    return vmalert_write_stats(&job->app->write).pending > 0;
+    job->app->hooks.flush(job->app);
+    for (size_t i = 0; i < job->app->write.count; i++) {
+        struct remote_write_stats s = remote_write_stats(job->app->write.items[i].writer);
+        // Waiting for a target that is down would cost -remoteWrite.retryMaxTime for each rule.
+        bool is_given_up = job->directory.n == 0 && s.is_failing && s.dropped_samples > 0;
+        if (s.pending > 0 && !is_given_up)
+            return true;
+    }
+    return false;
 }
 
 // ---- saving the position ------------------------------------------------------------------------
@@ -151,6 +154,8 @@ static bool is_reached_safe(const struct replay_job *job)
 
 static void keep_note(struct replay_job *job)
 {
+    if (job->directory.n == 0)
+        return;
     if (!job->has_gap && vmalert_write_stats(&job->app->write).dropped_samples > 0) {
         job->has_gap = true;
         replay_note_write(job->app->env, job->directory, NULL);
@@ -186,43 +191,30 @@ static void on_drained(void *owner)
     job->on_done(job->owner, &job->err);
 }
 
-static void drain(struct replay_job *job)
-{
-    env_timer_cancel(job->app->env, &job->check_timer);
-    job->draining = vmalert_write_drain(&job->app->write, on_drained, job);
-}
-
 static void on_check_timer(void *owner)
 {
     struct replay_job *job = owner;
-    if (job->is_over && !is_sending(job)) {
-        replay_note_write(job->app->env, job->directory, NULL);
-        drain(job);
-        return;
-    }
     keep_note(job);
     env_timer_after(job->app->env, &job->check_timer, CHECK_INTERVAL);
 }
 
-static void on_replayed(void *owner, uint64_t samples, const struct err *err)
+static void on_replayed(void *owner, const struct err *err)
 {
     struct replay_job *job = owner;
-    job->is_over = true;
+    struct env *env = job->app->env;
     reach(job);
-    if (err->code == ERR_NONE) {
-        log_printf(&job->app->env->log, LOG_INFO, LOG_WHERE,
-                   "replay evaluation finished, generated %llu samples",
-                   (unsigned long long)samples);
-        if (job->directory.n == 0)
-            drain(job);
-        return;
-    }
     job->err = *err;
-    err_wrap(&job->err, "replay failed");
-    if (job->directory.n)
-        drain(job);
-    else
-        job->on_done(job->owner, &job->err);
+    if (err->code != ERR_NONE) {
+        err_wrap(&job->err, "replay failed");
+    } else {
+        log_printf(&env->log, LOG_INFO, LOG_WHERE,
+                   "replay evaluation finished, generated %llu samples",
+                   (unsigned long long)job->samples);
+        if (job->directory.n)
+            replay_note_write(env, job->directory, NULL);
+    }
+    env_timer_cancel(env, &job->check_timer);
+    job->draining = vmalert_write_drain(&job->app->write, on_drained, job);
 }
 
 bool vmalert_replay(struct vmalert *v, void (*print_text)(void *owner, str text),
@@ -245,6 +237,7 @@ bool vmalert_replay(struct vmalert *v, void (*print_text)(void *owner, str text)
         .datasource = v->hooks.datasource,
         .push = push,
         .is_busy = is_busy,
+        .is_sending = is_sending,
         .print = print,
         .owner = job,
     };
@@ -252,7 +245,6 @@ bool vmalert_replay(struct vmalert *v, void (*print_text)(void *owner, str text)
         return err_wrap(err, "replay failed");
     job->directory = o->remote_write_tmp_data_path;
     if (job->directory.n) {
-        job->options.is_sending = is_sending;
         read_note(job);
         timer_init(&job->check_timer, on_check_timer, job);
         env_timer_after(v->env, &job->check_timer, CHECK_INTERVAL);

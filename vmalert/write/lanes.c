@@ -54,16 +54,17 @@ static void regroup(void *job)
     for (size_t i = 0; i < count; i++)
         lanes[i] = mem_new(struct batch);
     for (struct batch *b; (b = lanes_take(l)) != NULL; batch_free(b)) {
-        struct cursor c = cursor_from(buf_str(&b->bytes));
-        for (struct encoded_series s; write_request_next(&c, &s);) {
+        str request = buf_str(&b->bytes);
+        for (struct encoded_series s; write_request_next(&request, &s);) {
             uint64_t hash = xxh64(s.labels);
             struct batch *lane = map_find(&lane_of_series, hash, map_eq_any, NULL);
             if (!lane) {
                 lane = lanes[lane_of_series.count % count];
                 map_insert(&lane_of_series, hash, lane);
             }
-            buf_put(&lane->bytes, s.field);
-            lane->rows++;
+            buf_put_encoded_series(&lane->bytes, s.labels, s.samples);
+            for (str sample; write_request_take_sample(&s, &sample);)
+                lane->rows++;
         }
     }
     for (size_t i = 0; i < count; i++) {

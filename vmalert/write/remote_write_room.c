@@ -21,10 +21,12 @@ void room_add_run(struct remote_write *w, struct batch *b, struct batch_run run)
     w->queued += run.rows;
     w->queued_by_rank[run.rank] += run.rows;
     w->queued_bytes += run.bytes;
+    w->bytes_since_empty += run.bytes;
+    w->checkpoint.later_rows += run.rows;
     if (!w->env->budget)
         return;
     w->env->budget->yielding += run.bytes;
-    if (w->queued_bytes > UNWATCHED_BYTES && !timer_is_set(&w->memory_timer))
+    if (!w->opt.is_replay && w->queued_bytes > UNWATCHED_BYTES && !timer_is_set(&w->memory_timer))
         env_timer_after(w->env, &w->memory_timer, MEMORY_CHECK_INTERVAL);
 }
 
@@ -176,6 +178,8 @@ static bool has_memory(const struct remote_write *w, size_t count, size_t pushed
 
 size_t room_make(struct remote_write *w, size_t count, size_t pushed_before, struct quota *quota)
 {
+    if (w->opt.is_replay) // It waits for room instead (remote_write_is_full).
+        return count;
     size_t limit = capacity(w), room = count;
     if (w->queued + count > limit && is_down(w)) {
         if (w->queued > limit)

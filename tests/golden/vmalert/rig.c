@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/golden/vmalert/rig.h"
 
-#include "base/core/alloc.h"
+#include "base/core/vec.h"
 #include "tests/unit/rules/one_step.h"
 
 static struct yaml_str_map text_map(const cJSON *object, struct arena *mem)
@@ -210,4 +210,54 @@ bool rig_evaluate(struct rig *r, const struct query_result *result, time_ns ts, 
                           &inputs, &template_err))
         return err_set(err, ERR_CANCELED, "a template waits for a query");
     return alerting_apply(r->alerting, result, inputs.items, ts, limit, out, err);
+}
+
+static str alert_text(const struct rig *r, const struct series *s)
+{
+    struct label *labels = arena_array(r->mem, struct label, s->label_count);
+    size_t count = 0;
+    for (size_t i = 0; i < s->label_count; i++) {
+        if (!str_is_one_of(s->labels[i].name, "__name__ alertstate"))
+            labels[count++] = s->labels[i];
+    }
+    return rig_labels_text(labels, count, r->mem);
+}
+
+static str state_at(const struct rig *r, const struct series *first, const struct series *end,
+                    int64_t ts_ms)
+{
+    str state = S("");
+    size_t found = 0;
+    for (const struct series *s = first; s < end; s++) {
+        for (size_t i = 0; i < s->sample_count; i++) {
+            if (s->samples[i].ts_ms != ts_ms || s->samples[i].value != 1 ||
+                !str_eq(alert_text(r, s), alert_text(r, end)))
+                continue;
+            state = label_find(s->labels, s->label_count, S("alertstate"))->value;
+            found++;
+        }
+    }
+    return found == 1 ? state : S("");
+}
+
+const struct rig_point *rig_replayed_points(const struct rig *r, const struct series_list *out,
+                                            size_t *ret_count)
+{
+    VEC(struct rig_point) points = {0};
+    size_t first = 0; // of the current alert's ALERTS series
+    for (size_t i = 0; i < out->count; i++) {
+        const struct series *s = &out->items[i];
+        if (str_eq(label_find(s->labels, s->label_count, S("__name__"))->value, S("ALERTS")))
+            continue;
+        for (size_t j = 0; j < s->sample_count; j++) {
+            struct sample sample = s->samples[j];
+            str state = state_at(r, &out->items[first], s, sample.ts_ms);
+            vec_push_in(
+                &points, r->mem,
+                (struct rig_point){alert_text(r, s), state, sample.ts_ms, (int64_t)sample.value});
+        }
+        first = i + 1;
+    }
+    *ret_count = points.count;
+    return points.items;
 }

@@ -37,3 +37,13 @@ const char *rig_check_series(const struct rig *r, const cJSON *want, const struc
 // Evaluates an alerting rule once; templates ask no queries.
 bool rig_evaluate(struct rig *r, const struct query_result *result, time_ns ts, int64_t limit,
                   struct series_list *out, struct err *err);
+
+// An alert at one time of a replay, as read from the series that the replay has written.
+struct rig_point {
+    str labels; // as rig_labels_text gives them, without the metric name
+    str state;  // empty unless exactly one ALERTS series has the value 1 at that time
+    int64_t ts_ms, active_s;
+};
+
+const struct rig_point *rig_replayed_points(const struct rig *r, const struct series_list *out,
+                                            size_t *ret_count);

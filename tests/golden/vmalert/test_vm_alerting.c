@@ -77,31 +77,24 @@ static const char *check_held(const struct rig *r, const cJSON *hold)
 static const char *run_range(struct rig *r, const cJSON *c)
 {
     struct query_result result = rig_result(case_get(c, "data"), r->mem);
-    size_t points = 0;
-    for (size_t i = 0; i < result.count; i++)
-        points += result.series[i].sample_count;
-    struct replay_point *got = arena_array(r->mem, struct replay_point, points + 1);
-    struct rule_queries queries = {.mem = r->mem, .rejection = "no queries here"};
     struct series_list out = {.mem = r->mem};
     struct err err = ERR_INIT;
     const char *why = NULL;
     if (!alerting_replay(r->alerting, &result, DUR_SECONDS(case_get_i64(c, "start")),
-                         DUR_SECONDS(case_get_i64(c, "end")), 0, &queries, r->mem, &out, got, &err))
+                         DUR_SECONDS(case_get_i64(c, "end")), &out, &err))
         return case_fail(r->mem, "%.*s", STR(err_str(&err)));
-    size_t i = 0;
+    size_t i = 0, points;
+    const struct rig_point *got = rig_replayed_points(r, &out, &points);
     for (const cJSON *w = case_get(c, "alerts")->child; w && !why; w = w->next, i++) {
         if (i >= points)
             why = "fewer samples than alerts";
-        else if (!str_eq(rule_alert_state_str(got[i].state), case_get_text(w, "state", r->mem)) ||
-                 got[i].active_at != DUR_SECONDS(case_get_i64(w, "active_at")))
-            why = case_fail(r->mem, "sample %zu is %.*s since %lld", i,
-                            STR(rule_alert_state_str(got[i].state)),
-                            (long long)(got[i].active_at / DUR_SECONDS(1)));
+        else if (!str_eq(got[i].state, case_get_text(w, "state", r->mem)) ||
+                 got[i].active_s != case_get_i64(w, "active_at"))
+            why = case_fail(r->mem, "sample %zu is %.*s since %lld", i, STR(got[i].state),
+                            (long long)got[i].active_s);
     }
     if (!why && i != points)
         why = "more samples than alerts";
-    for (i = 0; i < points; i++)
-        labels_unref(got[i].labels);
     return why ? why : check_held(r, case_get(c, "hold"));
 }
 

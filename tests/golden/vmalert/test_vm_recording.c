@@ -10,22 +10,21 @@ static const char *check_series(struct rig *r, const cJSON *want, const struct s
         const cJSON *values = case_get(w, "values");
         size_t count = values ? (size_t)cJSON_GetArraySize(values) : 1;
         str key = rig_alert_key(case_get(w, "labels"), r, false);
-        for (size_t i = 0; i < count; i++, at++) {
-            if (at >= out->count)
-                return case_fail(r->mem, "only %zu samples", out->count);
-            const struct series *s = &out->items[at];
+        if (at >= out->count || out->items[at].sample_count != count)
+            return case_fail(r->mem, "series %zu lacks its %zu samples", at, count);
+        const struct series *s = &out->items[at++];
+        for (size_t i = 0; i < count; i++) {
             const cJSON *v = values ? cJSON_GetArrayItem(values, (int)i) : case_get(w, "value");
             bool fits = cJSON_IsString(v) && strcmp(v->valuestring, "stale") == 0
-                            ? is_stale_nan(s->samples[0].value)
-                            : s->samples[0].value == v->valuedouble;
+                            ? is_stale_nan(s->samples[i].value)
+                            : s->samples[i].value == v->valuedouble;
             if (!fits || !str_eq(rig_labels_text(s->labels, s->label_count, r->mem), key))
-                return case_fail(r->mem, "sample %zu is %.*s %g", at,
+                return case_fail(r->mem, "series %zu is %.*s %g", at,
                                  STR(rig_labels_text(s->labels, s->label_count, r->mem)),
-                                 s->samples[0].value);
+                                 s->samples[i].value);
         }
     }
-    return at == out->count ? NULL
-                            : case_fail(r->mem, "%zu samples instead of %zu", out->count, at);
+    return at == out->count ? NULL : case_fail(r->mem, "%zu series instead of %zu", out->count, at);
 }
 
 static const char *run_exec(struct rig *r, const cJSON *c)
@@ -52,7 +51,7 @@ static const char *run_range(struct rig *r, const cJSON *c)
     struct query_result result = rig_result(case_get(c, "data"), r->mem);
     struct series_list out = {.mem = r->mem};
     struct err err = ERR_INIT;
-    if (!recording_replay(r->recording, &result, r->mem, &out, &err))
+    if (!recording_replay(r->recording, &result, &out, &err))
         return case_fail(r->mem, "%.*s", STR(err_str(&err)));
     return check_series(r, case_get(c, "series"), &out);
 }

@@ -17,7 +17,7 @@ struct world {
     const cJSON *ranges;
     struct list waiting;
     struct arena *mem;
-    size_t rows, asked;
+    size_t asked;
     str unexpected; // a query that was not to be asked
     bool is_over;
     uint64_t samples;
@@ -65,13 +65,16 @@ static void answer(struct world *w, struct query *q)
     mem_free(q);
 }
 
-static bool push(void *owner, const struct series *series, size_t count, struct err *err)
+static bool push(void *owner, const struct series *series, UNUSED struct err *err)
 {
-    (void)err;
-    (void)series;
     struct world *w = owner;
-    w->rows += count;
+    w->samples += series->sample_count;
     return true;
+}
+
+static bool never(UNUSED void *owner)
+{
+    return false;
 }
 
 static void print(void *owner, str text)
@@ -80,11 +83,10 @@ static void print(void *owner, str text)
     (void)text;
 }
 
-static void on_done(void *owner, uint64_t samples, const struct err *err)
+static void on_done(void *owner, const struct err *err)
 {
     struct world *w = owner;
     w->is_over = true;
-    w->samples = samples;
     w->err = *err;
 }
 
@@ -169,6 +171,8 @@ static const char *run(const cJSON *c, struct arena *mem)
         .continues_with_errors = case_get_bool(c, "continue_on_error"),
         .datasource = {.owner = &w, .start = start, .cancel = cancel},
         .push = push,
+        .is_busy = never,
+        .is_sending = never,
         .print = print,
         .owner = &w,
     };

@@ -143,10 +143,12 @@ static void on_write(void *owner, const struct http_exchange *x, struct sim_http
     if (l->do_writes_fail) // the request may be an empty probe
         return;
     assert_true(zstd_decompress(x->body, 1 << 20, &plain, NULL));
-    struct cursor c = cursor_from(buf_str(&plain));
-    for (struct encoded_series s; write_request_next(&c, &s);) {
-        struct stored sample = {s.name.p[0], s.ts_ms / 1000, 0, sim_now(l->world) + l->lag};
-        memcpy(&sample.value, s.labels.p + s.labels.n + 3, sizeof(double)); // tag, length, tag
+    str rest = buf_str(&plain);
+    for (struct encoded_series s; write_request_next(&rest, &s);) {
+        struct stored sample = {write_request_metric_name(s.labels).p[0],
+                                write_request_ts_ms(s.samples) / 1000, 0,
+                                sim_now(l->world) + l->lag};
+        memcpy(&sample.value, s.samples.p + 3, sizeof(double)); // tag, length, tag
         vec_push_in(&l->samples, &l->mem, sample);
     }
 }

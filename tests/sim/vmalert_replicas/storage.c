@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "base/text/codec/compress.h"
+#include "base/text/codec/cursor.h"
 #include "rules/metricsql/eval/eval.h"
 #include "vmalert/write/write_request.h"
 
@@ -27,9 +28,9 @@ static void store_series(struct storage *st, const struct encoded_series *s)
     }
     if (st->adds_label && !label_find(labels, count, S("site")))
         labels[count++] = (struct label){S("site"), S("a")};
-    struct sample sample = {.ts_ms = s->ts_ms};
-    const char *first = s->labels.p + s->labels.n + 2; // after the sample's tag and length
-    if (*first == 0x09)                                // a value of 0 is omitted
+    struct sample sample = {.ts_ms = write_request_ts_ms(s->samples)};
+    const char *first = s->samples.p + 2; // after the sample's tag and length
+    if (*first == 0x09)                   // a value of 0 is omitted
         memcpy(&sample.value, first + 1, sizeof(double));
     assert_true(memstore_add(st->store, labels, count, &sample, 1, NULL));
 }
@@ -43,9 +44,9 @@ static void on_write(void *owner, const struct http_exchange *x, struct sim_http
     if (x->body.n <= 1) // a probe without samples
         return;
     assert_true(zstd_decompress(x->body, 1 << 20, &plain, NULL));
-    struct cursor c = cursor_from(buf_str(&plain));
+    str rest = buf_str(&plain);
     bool is_stored = answer->status == 204 && !st->loses_writes;
-    for (struct encoded_series s; is_stored && write_request_next(&c, &s);)
+    for (struct encoded_series s; is_stored && write_request_next(&rest, &s);)
         store_series(st, &s);
 }
 

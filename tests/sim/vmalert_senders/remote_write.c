@@ -33,10 +33,10 @@ static void take_series(void *owner, const struct http_exchange *request,
         return;
     defer(buf_done) struct buf plain = {0};
     assert_true(zstd_decompress(request->body, 1 << 30, &plain, NULL));
-    struct cursor c = cursor_from(buf_str(&plain));
-    for (struct encoded_series series; write_request_next(&c, &series); s->received++)
-        s->small_received += str_eq(series.name, S("s"));
-    assert_false(c.failed);
+    str rest = buf_str(&plain);
+    for (struct encoded_series series; write_request_next(&rest, &series); s->received++)
+        s->small_received += str_eq(write_request_metric_name(series.labels), S("s"));
+    assert_int_equal(rest.n, 0);
 }
 
 static void storage_init(struct storage *s, size_t queue_max, size_t batch_max)

@@ -51,30 +51,31 @@ static size_t number_of(const struct encoded_series *series)
 static int store(struct scene *s, str plain)
 {
     int64_t newest[SERIES_MAX], stored[SERIES_MAX];
-    struct cursor c = cursor_from(plain);
     int status = plain.n == 0 && s->rejects_empty ? 400 : 204;
     memcpy(newest, s->newest, sizeof(newest));
     memcpy(stored, s->stored, sizeof(stored));
     if (s->body_bytes_max && plain.n > s->body_bytes_max)
         return s->too_large_status;
-    for (struct encoded_series series; write_request_next(&c, &series);) {
-        if (str_starts(series.name, S("tocsin_"))) {
+    for (struct encoded_series series; write_request_next(&plain, &series);) {
+        if (str_starts(write_request_metric_name(series.labels), S("tocsin_"))) {
             s->markers++;
             continue;
         }
         size_t i = number_of(&series);
-        int64_t second = series.ts_ms / 1000;
-        s->out_of_order += second < newest[i];
-        if (s->is_invalid[i] || second < s->oldest || second < newest[i]) {
-            status = s->invalid_status;
-            if (s->stores_valid_part)
-                continue;
-            return status;
+        for (str sample; write_request_take_sample(&series, &sample);) {
+            int64_t second = write_request_ts_ms(sample) / 1000;
+            s->out_of_order += second < newest[i];
+            if (s->is_invalid[i] || second < s->oldest || second < newest[i]) {
+                status = s->invalid_status;
+                if (s->stores_valid_part)
+                    continue;
+                return status;
+            }
+            stored[i] += second > newest[i];
+            newest[i] = second;
         }
-        stored[i] += second > newest[i];
-        newest[i] = second;
     }
-    assert_false(c.failed);
+    assert_int_equal(plain.n, 0);
     memcpy(s->newest, newest, sizeof(newest));
     memcpy(s->stored, stored, sizeof(stored));
     return status;
@@ -284,6 +285,34 @@ static void a_replay_from_memory_gives_up(UNUSED void **state)
         evaluate_for(s, 1);
         sim_run(s->world, DUR_SECONDS(CASES[i].seconds));
         assert_int_equal(remote_write_stats(s->writer).dropped_samples, 4);
+        scene_free(s);
+    }
+}
+
+static void a_replay_loses_only_the_rejected_samples_of_a_series(UNUSED void **state)
+{
+    struct sample samples[100];
+    for (size_t i = 0; i < ARRAY_LEN(samples); i++)
+        samples[i] = (struct sample){1, (int64_t)(i + 1) * 1000};
+    for (enum queue queue = 0; queue < QUEUE_COUNT; queue++) {
+        struct scene *s = scene_new(queue, 1, 2);
+        stop(s);
+        s->is_replay = true;
+        start(s);
+        s->oldest = 4;
+        s->body_bytes_max = 1000; // less than one series
+        s->too_large_status = 413;
+        for (size_t i = 0; i < 2; i++) {
+            struct label labels[] = {{S("__name__"), S("r")}, {S("i"), i ? S("001") : S("000")}};
+            struct series series = {labels, 2, samples, ARRAY_LEN(samples)};
+            assert_true(remote_write_push(s->writer, &series, 1, 0, NULL));
+        }
+        assert_int_equal(remote_write_stats(s->writer).pending, 200);
+        sim_run(s->world, DUR_MINUTES(1));
+        assert_int_equal(s->stored[0], 97);
+        assert_int_equal(s->stored[1], 97);
+        assert_int_equal(remote_write_stats(s->writer).dropped_samples, 6);
+        assert_int_equal(remote_write_stats(s->writer).pending, 0);
         scene_free(s);
     }
 }
@@ -574,6 +603,7 @@ int test_strict(void)
         cmocka_unit_test(status_500_at_the_end_of_an_outage_blames_no_sample),
         cmocka_unit_test(a_shutdown_makes_one_attempt_after_a_long_outage),
         cmocka_unit_test(a_replay_from_memory_gives_up),
+        cmocka_unit_test(a_replay_loses_only_the_rejected_samples_of_a_series),
         cmocka_unit_test(retry_after_is_honoured),
         cmocka_unit_test(a_long_retry_after_costs_no_samples_at_shutdown),
         cmocka_unit_test(a_request_that_is_too_large_is_split),

@@ -27,7 +27,7 @@ struct world {
     struct buf out;
     size_t asked, open, open_max, pushed, failures; // failures: of the next queries
     const char *failure;
-    bool push_fails, is_busy, is_over;
+    bool push_fails, is_busy, is_sending, is_over;
     uint64_t samples;
     struct err err;
 };
@@ -57,9 +57,10 @@ static void answer(struct world *w, struct query *q)
 {
     struct arena mem = {0};
     struct err err = ERR_INIT;
-    struct sample sample = {1, q->start / DUR_MS(1)};
+    struct sample *sample = arena_new(&mem, struct sample);
+    *sample = (struct sample){1, q->start / DUR_MS(1)};
     struct label label = {S("job"), S("a")};
-    struct series series = {&label, 1, &sample, 1};
+    struct series series = {&label, 1, sample, 1};
     struct query_result result = {.series = &series, .count = 1};
     struct query_outcome outcome = {.result = &result, .mem = &mem};
     if (w->failures) {
@@ -78,13 +79,13 @@ static void answer(struct world *w, struct query *q)
     arena_done(&mem);
 }
 
-static bool push(void *owner, const struct series *series, size_t count, struct err *err)
+static bool push(void *owner, const struct series *series, struct err *err)
 {
-    (void)series;
     struct world *w = owner;
     if (w->push_fails)
         return err_set(err, ERR_LIMIT, "queue is full");
-    w->pushed += count;
+    w->pushed++;
+    w->samples += series->sample_count;
     return true;
 }
 
@@ -93,17 +94,22 @@ static bool is_busy(void *owner)
     return ((const struct world *)owner)->is_busy;
 }
 
+static bool is_sending(void *owner)
+{
+    const struct world *w = owner;
+    return w->is_sending && w->pushed > 0;
+}
+
 static void print(void *owner, str text)
 {
     struct world *w = owner;
     buf_put(&w->out, text);
 }
 
-static void on_done(void *owner, uint64_t samples, const struct err *err)
+static void on_done(void *owner, const struct err *err)
 {
     struct world *w = owner;
     w->is_over = true;
-    w->samples = samples;
     w->err = *err;
 }
 
@@ -120,6 +126,7 @@ static void world_init(struct world *w)
                 .rule_concurrency = 2,
                 .push = push,
                 .is_busy = is_busy,
+                .is_sending = is_sending,
                 .print = print},
         .failure = "connection refused",
     };
@@ -236,8 +243,20 @@ static void waits_while_samples_are_on_their_way(void **state)
     w.is_busy = true;
     run(&w, DUR_SECONDS(10));
     assert_false(w.is_over);
-    assert_int_equal(w.asked, 0);
+    assert_int_equal(w.asked, 2);
+    assert_int_equal(w.pushed, 0);
     world_done(&w);
+
+    // The next rule waits for the results of the first one. Without a pause, only the end waits.
+    for (int delay_s = 0; delay_s < 2; delay_s++) {
+        world_init(&w);
+        w.is_sending = true;
+        w.opt.rules_delay = DUR_SECONDS(delay_s);
+        run(&w, DUR_MINUTES(10));
+        assert_false(w.is_over);
+        assert_int_equal(w.asked, delay_s ? 2 : 4);
+        world_done(&w);
+    }
 }
 
 static void ranges(void **state)
