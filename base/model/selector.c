@@ -5,8 +5,8 @@
 
 #define NAME_LABEL S("__name__")
 
-bool selector_init(struct selector *s, const struct mql_selector *tree, struct arena *mem,
-                   struct err *err)
+static bool selector_init(struct selector *s, const struct mql_selector *tree, struct arena *mem,
+                          struct err *err)
 {
     *s = (struct selector){arena_array(mem, struct selector_conditions, tree->count + 1),
                            tree->count};
@@ -53,7 +53,7 @@ static bool fits(const struct selector_condition *c, str value)
                                : str_eq(c->filter.value, value);
 }
 
-bool selector_condition_holds(const struct selector_condition *c, str value)
+static bool selector_condition_holds(const struct selector_condition *c, str value)
 {
     return fits(c, value) != c->filter.is_negative;
 }

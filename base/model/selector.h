@@ -24,14 +24,10 @@ struct selector {
     size_t count;                             // 0 for {}, which matches nothing
 };
 
-// These allocate in `mem`, except for the regular expressions, which selector_done frees. The text
+// This allocates in `mem`, except for the regular expressions, which selector_done frees. The text
 // is MetricsQL without a window or an offset. Errors: those of mql_parse, and invalid regexps.
 bool selector_parse(str text, struct arena *mem, struct selector *ret, struct err *err);
-bool selector_init(struct selector *s, const struct mql_selector *tree, struct arena *mem,
-                   struct err *err);
 void selector_done(struct selector *s); // a zeroed one is fine
-
-bool selector_condition_holds(const struct selector_condition *c, str value);
 
 // The value of a label, or the empty slice.
 typedef str selector_value_fn(const void *labels, str name);

@@ -23,12 +23,14 @@ struct memory_source {
     enum datasource_dialect dialect; // of the datasource that it stands for at the moment
     dur_ns evaluation_interval;      // Prometheus uses it for a subquery without a step.
     struct memstore *store;          // borrowed
+    struct mql_cache *cache;         // borrowed
     struct datasource datasource;
     struct list waiting;       // the queued queries
     struct timer_queue timers; // timers for the next slices of evaluations
 };
 
-void memory_source_init(struct memory_source *s, struct env *real, struct memstore *store);
+void memory_source_init(struct memory_source *s, struct env *real, struct memstore *store,
+                        struct mql_cache *cache);
 void memory_source_done(struct memory_source *s); // All queries must have ended.
 
 // Responds to queries until none is queued, including those that the callbacks start.

@@ -262,7 +262,8 @@ enum unittest_outcome unittest_run(struct env *env, const struct unittest_option
                                    struct err *err)
 {
     struct arena mem = {0};
-    struct unittest u = {.env = env, .opt = opt};
+    defer(mql_cache_done) struct mql_cache cache = {0};
+    struct unittest u = {.env = env, .opt = opt, .cache = &cache};
     struct texts texts = {.mem = &mem};
     enum unittest_outcome outcome = UNITTEST_PASSED;
     struct tpl_set *templates = rule_template_set_new();

@@ -18,6 +18,7 @@ struct unittest {
     const struct label *external_labels; // from the command line, sorted
     size_t external_label_count;
     struct tpl_set *templates;
+    struct mql_cache *cache;
     time_ns start; // from --startTime; TIME_UNSET: not given
 };
 

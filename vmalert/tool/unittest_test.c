@@ -346,7 +346,7 @@ void test_run(const struct unittest *u, const struct unittest_file *f,
     t.store = memstore_new(NULL);
     if (is_promtools(&t))
         memstore_keep_exact_values(t.store);
-    memory_source_init(&t.source, u->env, t.store);
+    memory_source_init(&t.source, u->env, t.store, u->cache);
     t.source.evaluation_interval = t.step;
     label_store_init(&t.labels, 1);
     if (!add_inputs(&t, &err) || !init_shared(&t, &err)) {

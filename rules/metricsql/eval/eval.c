@@ -324,12 +324,15 @@ static bool run(struct eval *q, const struct mql_expr *e, struct mql_result *ret
 bool mql_eval(const struct mql_expr *e, const struct mql_query *query, struct arena *mem,
               struct mql_result *ret, struct err *err)
 {
+    defer(mql_cache_done) struct mql_cache own_cache = {0};
     struct eval q = {.query = query,
+                     .cache = query->cache ? query->cache : &own_cache,
                      .limits = with_defaults(query->limits),
                      .mem = mem,
                      .bytes_at_start = mem->used_bytes,
                      .err = err};
     bool ok = run(&q, e, ret);
+    mql_cache_trim(q.cache);
     mql_scratch_done(&q.scratch);
     mql_scratch_done(&q.values);
     mem_free(q.timestamps);

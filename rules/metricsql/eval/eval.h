@@ -31,6 +31,7 @@ struct mql_query {
     int64_t start_ms, end_ms, step_ms; // step_ms > 0; start equals end for an instant query
     time_ns now;                       // the result of now(), and the default seed of rand()
     const struct mql_limits *limits;   // NULL: defaults
+    struct mql_cache *cache;           // NULL: nothing is kept for the next evaluation
     bool counts_as_prometheus; // changes() and resets() compare only the samples in their window
     // Prometheus has settings for these two durations. With 0, a duration follows the step of the
     // enclosing query or subquery, as in VictoriaMetrics.

@@ -8,6 +8,7 @@
 struct eval {
     const struct mql_query *query;
     struct mql_limits limits; // with the defaults applied
+    struct mql_cache *cache;
     struct arena *mem;
     size_t bytes_at_start;
     uint64_t samples;           // samples read so far

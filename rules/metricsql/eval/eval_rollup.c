@@ -104,8 +104,8 @@ static bool from_store(struct eval *q, const struct range *r, struct rollup_plan
         from -= SILENCE_MS;
     struct memstore_series *found;
     size_t count;
-    if (!memstore_select(q->query->store, &src->series->selector, from, r->end, q->mem, &found,
-                         &count, q->err))
+    if (!memstore_select(q->query->store, &src->series->selector, from, r->end, q->cache, q->mem,
+                         &found, &count, q->err))
         return false;
     for (size_t i = 0; i < count; i++) {
         struct mql_series origin = origin_of(q, &found[i]);

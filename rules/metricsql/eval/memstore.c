@@ -7,14 +7,13 @@
 #include "base/core/hash.h"
 #include "base/core/map.h"
 #include "base/core/vec.h"
-#include "base/model/selector.h"
 #include "base/text/metricsql/node.h"
 #include "rules/metricsql/eval/stored_value.h"
 
 #define HASH_SEED 0x6d656d73746f7265 // a fixed seed is safe, since the labels are trusted
 
 struct stored {
-    struct label *labels; // one heap block that also holds the strings
+    struct label *labels;
     size_t label_count;
     double *values;
     int64_t *timestamps;
@@ -22,9 +21,18 @@ struct stored {
     VEC(struct memstore_tail) tails;
 };
 
+// The series that have a label with a certain value, in the order in which they were added. Labels
+// whose hashes collide share a list.
+struct postings {
+    VEC_MEMBERS(const struct stored *);
+};
+
 struct memstore {
     struct memstore_limits limits;
+    struct arena mem; // for the series and their labels
     struct map series;
+    struct map postings;
+    struct postings all;
     size_t sample_count;
     bool keeps_exact_values;
 };
@@ -51,13 +59,18 @@ void memstore_free(struct memstore *m)
     if (!m)
         return;
     map_each (struct stored, s, &m->series) {
-        mem_free(s->labels);
         mem_free(s->values);
         mem_free(s->timestamps);
         vec_done(&s->tails);
-        mem_free(s);
     }
+    map_each (struct postings, p, &m->postings) {
+        vec_done(p);
+        mem_free(p);
+    }
+    map_done(&m->postings);
+    vec_done(&m->all);
     map_done(&m->series);
+    arena_done(&m->mem);
     mem_free(m);
 }
 
@@ -92,29 +105,19 @@ static uint64_t hash_labels(const struct label *labels, size_t count)
     return hash;
 }
 
-static str copy_text(char **to, str s)
+static void add_postings(struct memstore *m, const struct stored *s)
 {
-    char *p = *to;
-    if (s.n)
-        memcpy(p, s.p, s.n);
-    *to = p + s.n;
-    return str_from(p, s.n);
-}
-
-static struct stored *stored_new(const struct label *labels, size_t count)
-{
-    size_t bytes = (count + 1) * sizeof(*labels);
-    for (size_t i = 0; i < count; i++)
-        bytes += labels[i].name.n + labels[i].value.n;
-    struct stored *s = mem_new(struct stored);
-    s->labels = mem_zalloc(bytes);
-    s->label_count = count;
-    char *text = (char *)(s->labels + count + 1);
-    for (size_t i = 0; i < count; i++) {
-        s->labels[i].name = copy_text(&text, labels[i].name);
-        s->labels[i].value = copy_text(&text, labels[i].value);
+    vec_push(&m->all, s);
+    for (size_t i = 0; i < s->label_count; i++) {
+        uint64_t hash = hash_labels(&s->labels[i], 1);
+        struct postings *p = map_find(&m->postings, hash, map_eq_any, NULL);
+        if (!p) {
+            p = mem_new(struct postings);
+            map_insert(&m->postings, hash, p);
+        }
+        if (p->count == 0 || p->items[p->count - 1] != s)
+            vec_push(p, s);
     }
-    return s;
 }
 
 // Copies the labels with non-empty values to `to`, sorted. Fails if there are too many, or a name
@@ -171,7 +174,12 @@ static struct stored *find_or_add(struct memstore *m, const struct label *labels
         err_set(err, ERR_LIMIT, "more than %zu series", m->limits.series_max);
         return NULL;
     }
-    s = stored_new(sorted, count);
+    s = arena_new(&m->mem, struct stored);
+    s->labels = arena_array(&m->mem, struct label, count);
+    for (const struct label *l = sorted; l < sorted + count; l++)
+        s->labels[s->label_count++] =
+            (struct label){arena_str(&m->mem, l->name), arena_str(&m->mem, l->value)};
+    add_postings(m, s);
     map_insert(&m->series, hash, s);
     return s;
 }
@@ -210,25 +218,66 @@ bool memstore_add_tail(struct memstore *m, const struct label *labels, size_t la
 
 // ---- selecting ---------------------------------------------------------------------------------
 
-static bool holds(const struct selector_condition *c, const struct stored *s)
+// `regex` is NULL unless the filter has a regular expression.
+static bool holds(const struct mql_filter *f, const struct vm_regex *regex, const struct stored *s)
 {
-    str value = label_view_value((struct label_view){s->labels, s->label_count}, c->filter.label);
-    if (c->filter.is_regexp && c->filter.is_negative && str_eq(c->filter.value, S(".*")))
+    str value = label_view_value((struct label_view){s->labels, s->label_count}, f->label);
+    if (regex && f->is_negative && str_eq(f->value, S(".*")))
         return value.n == 0; // as in VictoriaMetrics, a missing label matches
-    return selector_condition_holds(c, value);
+    return (regex ? vm_regex_matches(regex, value) : str_eq(f->value, value)) != f->is_negative;
 }
 
-static bool matches(const struct selector *selector, const struct stored *s)
+// Returns the regular expression of each filter of each alternative, or NULL after an error.
+static const struct vm_regex **compile(const struct mql_selector *selector, struct mql_cache *cache,
+                                       struct arena *mem, struct err *err)
+{
+    VEC(const struct vm_regex *) regexes = {0};
+    vec_reserve_in(&regexes, mem, 1);
+    for (size_t i = 0; i < selector->count; i++) {
+        for (size_t j = 0; j < selector->alternatives[i].count; j++) {
+            const struct mql_filter *f = &selector->alternatives[i].items[j];
+            const struct vm_regex *regex = NULL;
+            if (f->is_regexp && !(regex = mql_cache_filter(cache, f->value, err))) {
+                err_wrap(err, "invalid regexp in %.*s", STR(f->label));
+                return NULL;
+            }
+            vec_push_in(&regexes, mem, regex);
+        }
+    }
+    return regexes.items;
+}
+
+static bool matches(const struct mql_selector *selector, const struct vm_regex **regexes,
+                    const struct stored *s)
 {
     for (size_t i = 0; i < selector->count; i++) {
-        const struct selector_conditions *list = &selector->alternatives[i];
+        const struct mql_filters *list = &selector->alternatives[i];
         size_t at = 0;
-        while (at < list->count && holds(&list->items[at], s))
+        while (at < list->count && holds(&list->items[at], regexes[at], s))
             at++;
         if (at == list->count)
             return true;
+        regexes += list->count;
     }
     return selector->count == 0;
+}
+
+// Returns the shortest list that has all matching series.
+static struct postings candidates(const struct memstore *m, const struct mql_selector *selector)
+{
+    struct postings best = m->all;
+    for (size_t i = 0; selector->count == 1 && i < selector->alternatives[0].count; i++) {
+        const struct mql_filter *f = &selector->alternatives[0].items[i];
+        if (f->is_regexp || f->is_negative || f->value.n == 0)
+            continue;
+        uint64_t hash = hash_labels(&(struct label){f->label, f->value}, 1);
+        const struct postings *p = map_find(&m->postings, hash, map_eq_any, NULL);
+        if (!p)
+            return (struct postings){0};
+        if (p->count < best.count)
+            best = *p;
+    }
+    return best;
 }
 
 static size_t first_at_or_after(const struct stored *s, int64_t ms)
@@ -298,20 +347,22 @@ static bool merge_tails(struct selection *x, const struct stored *s, struct mems
 }
 
 bool memstore_select(const struct memstore *m, const struct mql_selector *selector, int64_t min_ms,
-                     int64_t max_ms, struct arena *mem, struct memstore_series **ret,
-                     size_t *ret_count, struct err *err)
+                     int64_t max_ms, struct mql_cache *cache, struct arena *mem,
+                     struct memstore_series **ret, size_t *ret_count, struct err *err)
 {
-    defer(selector_done) struct selector c = {0};
-    if (!selector_init(&c, selector, mem, err))
+    const struct vm_regex **regexes = compile(selector, cache, mem, err);
+    if (!regexes)
         return false;
     defer(selection_done) struct selection x = {
         .store = m, .min_ms = min_ms, .max_ms = max_ms, .mem = mem};
     VEC(struct memstore_series) found = {0};
-    map_each (struct stored, s, &m->series) {
+    const struct postings list = candidates(m, selector);
+    for (size_t i = 0; i < list.count; i++) {
+        const struct stored *s = list.items[i];
         size_t from = first_at_or_after(s, min_ms);
         size_t to = max_ms < INT64_MAX ? first_at_or_after(s, max_ms + 1) : s->count;
         bool has_tail = min_ms <= max_ms && reaches_tail(&x, s);
-        if ((from >= to && !has_tail) || !matches(&c, s))
+        if ((from >= to && !has_tail) || !matches(selector, regexes, s))
             continue;
         struct memstore_series cut = {.labels = s->labels, .label_count = s->label_count};
         if (from < to) {

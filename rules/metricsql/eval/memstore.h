@@ -7,7 +7,7 @@
 // label. Memory: 16 bytes per sample, plus the labels.
 #pragma once
 #include "base/core/vec.h"
-#include "base/text/metricsql/ast.h"
+#include "rules/metricsql/eval/cache.h"
 #include "rules/query/result.h"
 
 struct memstore;
@@ -64,5 +64,5 @@ struct memstore_series {
 // next memstore_add. Errors: ERR_SYNTAX for an invalid regular expression; ERR_LIMIT if tails add
 // more than samples_max samples; and the errors of a tail.
 bool memstore_select(const struct memstore *m, const struct mql_selector *s, int64_t min_ms,
-                     int64_t max_ms, struct arena *mem, struct memstore_series **ret,
-                     size_t *ret_count, struct err *err);
+                     int64_t max_ms, struct mql_cache *cache, struct arena *mem,
+                     struct memstore_series **ret, size_t *ret_count, struct err *err);

@@ -204,11 +204,9 @@ bool transform_drop_common_labels(struct transform *t, struct mql_vec *ret)
 
 // ---- regular expressions -----------------------------------------------------------------------
 
-DEFER_PTR(struct regex, regex_free)
-
-static struct regex *compile(struct transform *t, str pattern, enum regex_anchor anchor)
+static const struct regex *compile(struct transform *t, str pattern, enum regex_anchor anchor)
 {
-    struct regex *r = regex_new(pattern, anchor, t->q->err);
+    const struct regex *r = mql_cache_regex(t->q->cache, pattern, anchor, t->q->err);
     if (!r)
         err_wrap(t->q->err, "cannot compile regex %.*s", STR(mql_quote(t->q->mem, pattern)));
     return r;
@@ -245,7 +243,7 @@ bool transform_label_replace(struct transform *t, struct mql_vec *ret)
     if (!transform_string(t, 1, &to) || !transform_string(t, 2, &replacement) ||
         !transform_string(t, 3, &from) || !transform_string(t, 4, &pattern))
         return false;
-    defer(regex_free_p) struct regex *r = compile(t, pattern, REGEX_WHOLE);
+    const struct regex *r = compile(t, pattern, REGEX_WHOLE);
     return r && replace(t, from, r, REGEX_WHOLE, to, replacement, ret);
 }
 
@@ -255,7 +253,7 @@ bool transform_label_transform(struct transform *t, struct mql_vec *ret)
     if (!transform_string(t, 1, &label) || !transform_string(t, 2, &pattern) ||
         !transform_string(t, 3, &replacement))
         return false;
-    defer(regex_free_p) struct regex *r = compile(t, pattern, REGEX_SEARCH);
+    const struct regex *r = compile(t, pattern, REGEX_SEARCH);
     return r && replace(t, label, r, REGEX_SEARCH, label, replacement, ret);
 }
 
@@ -264,7 +262,7 @@ bool transform_label_match(struct transform *t, struct mql_vec *ret)
     str label, pattern;
     if (!transform_string(t, 1, &label) || !transform_string(t, 2, &pattern))
         return false;
-    defer(regex_free_p) struct regex *r = compile(t, pattern, REGEX_WHOLE);
+    const struct regex *r = compile(t, pattern, REGEX_WHOLE);
     for (size_t i = 0; r && i < t->args[0].count; i++) {
         struct mql_series *s = t->args[0].items[i];
         str value = mql_series_get(s, label);

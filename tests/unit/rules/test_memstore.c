@@ -19,7 +19,8 @@ static size_t select_all(const struct memstore *m, const char *text, int64_t min
     const struct mql_expr *e = mql_parse(str_c(text), mem, NULL);
     assert_non_null(e);
     assert_int_equal(e->kind, MQL_SELECTOR);
-    assert_true(memstore_select(m, &e->selector, min, max, mem, ret, &count, NULL));
+    defer(mql_cache_done) struct mql_cache cache = {0};
+    assert_true(memstore_select(m, &e->selector, min, max, &cache, mem, ret, &count, NULL));
     return count;
 }
 
