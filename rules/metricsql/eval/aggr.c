@@ -5,135 +5,92 @@
 
 // ---- arguments ---------------------------------------------------------------------------------
 
+// Reads f(scalar, series), with a label as the optional third argument.
 static bool read_scalar(struct aggr *a)
 {
-    return arg_scalar(a->q, a->range, &a->args[0], 0, &a->scalar);
+    return arg_scalar(a->q, &a->args[0], 0, &a->given.a) &&
+           (a->call->count < 3 || arg_string(a->q, a->range, &a->args[2], 2, &a->given.label));
 }
 
-static bool read_number(struct aggr *a)
+// Reads f("label", scalars…, series).
+static bool read_phis(struct aggr *a)
 {
-    return arg_int(a->q, &a->args[0], 0, &a->number);
-}
-
-static bool read_scalar_and_label(struct aggr *a) // the label is the optional third argument
-{
-    if (!read_scalar(a))
-        return false;
-    return a->call->count < 3 || arg_string(a->q, a->range, &a->args[2], 2, &a->label);
+    size_t count = a->call->count;
+    return rollup_read_args(a->q, a->range, a->args, count, count - 1, true, &a->given);
 }
 
 // Reads the label that count_values creates, and excludes it from the grouping.
 static bool read_label(struct aggr *a)
 {
-    if (!arg_string(a->q, a->range, &a->args[0], 0, &a->label))
+    if (!read_phis(a))
         return false;
     struct mql_modifier *m = &a->modifier;
     struct mql_names names = {0};
     for (size_t i = 0; i < m->count; i++) {
-        if (m->kind != MQL_MODIFIER_BY || !str_eq(m->names[i], a->label))
+        if (m->kind != MQL_MODIFIER_BY || !str_eq(m->names[i], a->given.label))
             mql_names_add(&names, a->q->mem, m->names[i]);
     }
     if (m->kind == MQL_MODIFIER_WITHOUT)
-        mql_names_add(&names, a->q->mem, a->label);
+        mql_names_add(&names, a->q->mem, a->given.label);
     m->names = names.items;
     m->count = names.count;
     return true;
 }
 
-static bool read_phis(struct aggr *a)
-{
-    if (!arg_string(a->q, a->range, &a->args[0], 0, &a->label))
-        return false;
-    a->phi_count = a->call->count - 2;
-    double *phis = arena_array(a->q->mem, double, a->phi_count);
-    for (size_t i = 0; i < a->phi_count; i++) {
-        const double *values;
-        if (!arg_scalar(a->q, a->range, &a->args[i + 1], i + 1, &values))
-            return false;
-        phis[i] = values[0];
-    }
-    a->phis = phis;
-    return true;
-}
-
 // ---- the table ---------------------------------------------------------------------------------
 
-#define COLUMN(text, fn)                                                                           \
-    {                                                                                              \
-        .name = text, .column = fn, .args_min = 1, .args_max = ARGS_ANY                            \
-    }
-#define INCREMENTAL(text, fn)                                                                      \
-    {                                                                                              \
-        .name = text, .column = fn, .args_min = 1, .args_max = ARGS_ANY, .is_incremental = true    \
-    }
-#define PICK(text, fn, min, max, ...)                                                              \
-    {                                                                                              \
-        .name = text, .group = fn, .args_min = min, .args_max = max, .keeps_labels = true,         \
-        __VA_ARGS__                                                                                \
-    }
-#define RANKED(text, stat, ...)                                                                    \
-    PICK(text, aggr_topk_range, 2, 3, .read = read_scalar_and_label, .statistic = stat, __VA_ARGS__)
+static aggr_group_fn reduce_columns;
 
+#define A(text, fn, min, max, ...)                                                                 \
+    {                                                                                              \
+        .name = text, .group = fn, .args_min = min, .args_max = max, __VA_ARGS__                   \
+    }
+#define COLUMN(text, fn, ...)         A(text, reduce_columns, 1, ARGS_ANY, .reduce = fn, __VA_ARGS__)
+#define INCREMENTAL(text, fn)         COLUMN(text, fn, .is_incremental = true)
+#define PICK(text, fn, min, max, ...) A(text, fn, min, max, .keeps_labels = true, __VA_ARGS__)
+#define RANKED(text, fn, ...)                                                                      \
+    PICK(text, aggr_topk_range, 2, 3, .read = read_scalar, .reduce = fn, __VA_ARGS__)
+
+// Sorted by name.
 static const struct aggr_func FUNCS[] = {
     PICK("any", aggr_any, 1, ARGS_ANY, .is_incremental = true),
-    INCREMENTAL("avg", aggr_avg),
+    INCREMENTAL("avg", rollup_avg),
     PICK("bottomk", aggr_topk, 2, 2, .read = read_scalar, .is_bottom = true),
-    RANKED("bottomk_avg", aggr_stat_avg, .is_bottom = true),
-    RANKED("bottomk_last", aggr_stat_last, .is_bottom = true),
-    RANKED("bottomk_max", aggr_stat_max, .is_bottom = true),
-    RANKED("bottomk_median", aggr_stat_median, .is_bottom = true),
-    RANKED("bottomk_min", aggr_stat_min, .is_bottom = true),
-    INCREMENTAL("count", aggr_count),
-    {.name = "count_values",
-     .group = aggr_count_values,
-     .read = read_label,
-     .args_min = 2,
-     .args_max = 2},
-    COLUMN("distinct", aggr_distinct),
-    INCREMENTAL("geomean", aggr_geomean),
-    INCREMENTAL("group", aggr_group),
-    {.name = "histogram", .group = aggr_histogram, .args_min = 1, .args_max = ARGS_ANY},
-    PICK("limitk", aggr_limitk, 2, 2, .read = read_number),
-    COLUMN("mad", aggr_mad),
-    INCREMENTAL("max", aggr_max),
-    COLUMN("median", aggr_median),
-    INCREMENTAL("min", aggr_min),
-    COLUMN("mode", aggr_mode),
-    PICK("outliers_iqr", aggr_outliers_iqr, 1, 1),
-    PICK("outliers_mad", aggr_outliers_mad, 2, 2, .read = read_scalar),
+    RANKED("bottomk_avg", rollup_avg, .is_bottom = true),
+    RANKED("bottomk_last", rollup_last, .is_bottom = true),
+    RANKED("bottomk_max", rollup_max, .is_bottom = true),
+    RANKED("bottomk_median", rollup_median, .is_bottom = true),
+    RANKED("bottomk_min", rollup_min, .is_bottom = true),
+    INCREMENTAL("count", rollup_count),
+    A("count_values", aggr_count_values, 2, 2, .read = read_label),
+    COLUMN("distinct", rollup_distinct),
+    INCREMENTAL("geomean", rollup_geomean),
+    INCREMENTAL("group", rollup_present),
+    A("histogram", aggr_histogram, 1, ARGS_ANY),
+    PICK("limitk", aggr_limitk, 2, 2, .read = read_scalar),
+    COLUMN("mad", rollup_mad),
+    INCREMENTAL("max", rollup_max),
+    COLUMN("median", rollup_median),
+    INCREMENTAL("min", rollup_min),
+    COLUMN("mode", rollup_mode),
+    PICK("outliers_iqr", aggr_outliers, 1, 1),
+    PICK("outliers_mad", aggr_outliers, 2, 2, .read = read_scalar),
     PICK("outliersk", aggr_outliersk, 2, 2, .read = read_scalar),
-    {.name = "quantile",
-     .column = aggr_quantile,
-     .read = read_scalar,
-     .args_min = 2,
-     .args_max = 2},
-    {.name = "quantiles",
-     .group = aggr_quantiles,
-     .read = read_phis,
-     .args_min = 3,
-     .args_max = ARGS_ANY},
+    A("quantile", reduce_columns, 2, 2, .reduce = rollup_quantile, .read = read_scalar),
+    A("quantiles", aggr_quantiles, 3, ARGS_ANY, .read = read_phis),
     PICK("share", aggr_share, 1, ARGS_ANY),
-    COLUMN("stddev", aggr_stddev),
-    COLUMN("stdvar", aggr_stdvar),
-    INCREMENTAL("sum", aggr_sum),
-    INCREMENTAL("sum2", aggr_sum2),
+    COLUMN("stddev", rollup_stddev),
+    COLUMN("stdvar", rollup_stdvar),
+    INCREMENTAL("sum", rollup_sum),
+    INCREMENTAL("sum2", rollup_sum2),
     PICK("topk", aggr_topk, 2, 2, .read = read_scalar),
-    RANKED("topk_avg", aggr_stat_avg),
-    RANKED("topk_last", aggr_stat_last),
-    RANKED("topk_max", aggr_stat_max),
-    RANKED("topk_median", aggr_stat_median),
-    RANKED("topk_min", aggr_stat_min),
+    RANKED("topk_avg", rollup_avg),
+    RANKED("topk_last", rollup_last),
+    RANKED("topk_max", rollup_max),
+    RANKED("topk_median", rollup_median),
+    RANKED("topk_min", rollup_min),
     PICK("zscore", aggr_zscore, 1, ARGS_ANY),
 };
-
-static const struct aggr_func *func_find(str name)
-{
-    for (size_t i = 0; i < ARRAY_LEN(FUNCS); i++) {
-        if (str_eq_nocase(str_c(FUNCS[i].name), name))
-            return &FUNCS[i];
-    }
-    return NULL;
-}
 
 // ---- groups ------------------------------------------------------------------------------------
 
@@ -153,8 +110,7 @@ static str group_key(const struct aggr *a, struct mql_series *s)
         aggr_group_labels(a, s);
         return mql_series_key(s, a->q->mem);
     }
-    struct mql_series copy = {.name = s->name};
-    mql_series_set_labels(&copy, a->q->mem, s->labels, s->label_count);
+    struct mql_series copy = mql_series_named_like(s, a->q->mem);
     aggr_group_labels(a, &copy);
     return mql_series_key(&copy, a->q->mem);
 }
@@ -174,48 +130,35 @@ static bool form_groups(struct aggr *a, const struct mql_vec *series, struct mql
         if (!eval_has_room(a->q, 0))
             return false;
         str key = group_key(a, series->items[i]);
-        struct mql_group *g = mql_groups_find(ret, key);
-        if (!g && ret->map.count >= limit)
-            continue;
-        if (!g)
-            g = mql_groups_get(ret, key);
-        mql_vec_add(&g->series, a->q->mem, series->items[i]);
+        if (ret->map.count < limit || mql_groups_find(ret, key))
+            mql_groups_add(ret, key, series->items[i]);
     }
     return true;
 }
 
-const double *aggr_column(struct aggr *a, const struct mql_vec *group, size_t point,
-                          size_t *ret_count)
+struct rollup_window aggr_column(struct aggr *a, const struct mql_vec *group, size_t point)
 {
-    double *values = mql_scratch_get(&a->q->values, group->count);
-    size_t count = 0;
+    struct mql_scratch *values = &a->q->values;
+    values->count = 0;
     for (size_t i = 0; i < group->count; i++) {
-        double v = group->items[i]->values[point];
-        if (!isnan(v))
-            values[count++] = v;
+        if (!isnan(group->items[i]->values[point]))
+            vec_push(values, group->items[i]->values[point]);
     }
-    *ret_count = count;
-    return values;
+    return (struct rollup_window){.prev = NAN,
+                                  .values = values->items,
+                                  .count = values->count,
+                                  .point = point,
+                                  .args = &a->given,
+                                  .scratch = &a->q->scratch};
 }
 
 // Writes the result into the first series of the group.
-static void run_columns(struct aggr *a, const struct mql_vec *group)
+static bool reduce_columns(struct aggr *a, struct mql_vec *group, struct mql_vec *ret)
 {
-    double *to = group->items[0]->values;
     for (size_t i = 0; i < a->range->points; i++) {
-        size_t count;
-        const double *values = aggr_column(a, group, i, &count);
-        to[i] = count ? a->func->column(a, i, values, count) : NAN;
+        struct rollup_window column = aggr_column(a, group, i);
+        group->items[0]->values[i] = a->func->reduce(&column);
     }
-}
-
-static bool run_group(struct aggr *a, struct mql_vec *group, struct mql_vec *ret)
-{
-    if (!eval_spend(a->q, (uint64_t)group->count * a->range->points))
-        return false;
-    if (!a->func->column)
-        return a->func->group(a, group, ret);
-    run_columns(a, group);
     mql_vec_add(ret, a->q->mem, group->items[0]);
     return true;
 }
@@ -250,7 +193,7 @@ static bool takes_empty(const struct aggr *a)
 static struct mql_vec series_of(struct aggr *a)
 {
     struct mql_vec all = {0};
-    if (a->func->read == read_scalar_and_label) {
+    if (a->func->read == read_scalar) {
         mql_vec_add_all(&all, a->q->mem, &a->args[1]);
     } else if (a->func->read) {
         mql_vec_add_all(&all, a->q->mem, &a->args[a->call->count - 1]);
@@ -273,7 +216,8 @@ static bool run(struct aggr *a, struct mql_vec *ret)
     if (!form_groups(a, &series, &groups))
         return false;
     map_each (struct mql_group, g, &groups.map) {
-        if (!run_group(a, &g->series, ret))
+        if (!eval_spend(a->q, (uint64_t)g->series.count * a->range->points) ||
+            !a->func->group(a, &g->series, ret))
             return false;
     }
     return true;
@@ -285,7 +229,7 @@ bool eval_aggregate(struct eval *q, const struct range *r, const struct mql_expr
     struct aggr a = {.q = q,
                      .range = r,
                      .call = &e->call,
-                     .func = func_find(e->call.name),
+                     .func = EVAL_FIND(e->call.func->name, FUNCS),
                      .modifier = e->call.modifier};
     if (!a.func)
         return eval_unsupported(q, e->call.name);

@@ -15,23 +15,16 @@ static void reduce(const struct mql_modifier *group, struct mql_series *s)
         mql_series_drop(s, group->names, group->count);
 }
 
-str binary_key(const struct operation *o, const struct mql_series *s)
-{
-    const struct mql_binary *b = operation_of(o);
-    struct mql_series copy = {.name = b->keep_metric_names ? s->name : S("")};
-    struct arena *mem = o->q->mem;
-    mql_series_set_labels(&copy, mem, s->labels, s->label_count);
-    reduce(&b->group, &copy);
-    return mql_series_key(&copy, mem);
-}
-
 bool binary_group(const struct operation *o, const struct mql_vec *v, struct mql_groups *ret)
 {
     for (size_t i = 0; i < v->count; i++) {
         if (!eval_has_room(o->q, 0))
             return false;
-        struct mql_group *g = mql_groups_get(ret, binary_key(o, v->items[i]));
-        mql_vec_add(&g->series, o->q->mem, v->items[i]);
+        struct mql_series key = mql_series_named_like(v->items[i], o->q->mem);
+        if (!operation_of(o)->keep_metric_names)
+            key.name = S("");
+        reduce(&operation_of(o)->group, &key);
+        mql_groups_add(ret, mql_series_key(&key, o->q->mem), v->items[i]);
     }
     return true;
 }
@@ -79,26 +72,6 @@ static void join_labels(const struct operation *o, struct mql_series *to,
 
 // ---- duplicates --------------------------------------------------------------------------------
 
-// The most points at which two series may both have a value and still be merged.
-#define OVERLAP_MAX 2
-
-// Fills the gaps of `to` from `from`, if the two series hardly overlap in time. Otherwise returns
-// false.
-static bool merge_complementary(const struct operation *o, struct mql_series *to,
-                                const struct mql_series *from)
-{
-    size_t points = o->range->points, overlaps = 0;
-    for (size_t i = 0; i < points; i++)
-        overlaps += !isnan(from->values[i]) && !isnan(to->values[i]);
-    if (overlaps > OVERLAP_MAX || points <= OVERLAP_MAX)
-        return false;
-    for (size_t i = 0; i < points; i++) {
-        if (!isnan(from->values[i]))
-            to->values[i] = from->values[i];
-    }
-    return true;
-}
-
 static bool fail_duplicate(const struct operation *o, const char *side, bool shows_join,
                            const struct mql_series *x, const struct mql_series *y)
 {
@@ -123,7 +96,7 @@ static bool make_single(const struct operation *o, const char *side, struct mql_
 {
     for (; v->count > 1; v->count--) {
         const struct mql_series *last = v->items[v->count - 1];
-        if (!merge_complementary(o, v->items[0], last))
+        if (!mql_series_merge(v->items[0], last, o->range->points))
             return fail_duplicate(o, side, false, v->items[0], last);
     }
     return true;
@@ -160,7 +133,7 @@ static bool join_several(const struct operation *o, const char *one_side,
         struct mql_series *merged = eval_copy(o->q, g->series.items[1], o->range->points);
         if (!merged)
             return false;
-        if (!merge_complementary(o, merged, other))
+        if (!mql_series_merge(merged, other, o->range->points))
             return fail_duplicate(o, one_side, true, merged, other);
         g->series.items[1] = merged;
     }
@@ -188,18 +161,10 @@ static bool join(const struct operation *o, const char *one_side, const struct m
 static bool pair_groups(const struct operation *o, struct mql_vec *left, struct mql_vec *right,
                         struct matches *ret)
 {
-    switch (operation_of(o)->join.kind) {
-    case MQL_MODIFIER_GROUP_LEFT:
+    if (operation_of(o)->join.kind == MQL_MODIFIER_GROUP_LEFT)
         return join(o, "right", left, right, &ret->left, &ret->right);
-    case MQL_MODIFIER_GROUP_RIGHT:
+    if (operation_of(o)->join.kind == MQL_MODIFIER_GROUP_RIGHT)
         return join(o, "left", right, left, &ret->right, &ret->left);
-    case MQL_MODIFIER_NONE:
-    case MQL_MODIFIER_BY:
-    case MQL_MODIFIER_WITHOUT:
-    case MQL_MODIFIER_ON:
-    case MQL_MODIFIER_IGNORING:
-        break;
-    }
     if (!make_single(o, "left", left) || !make_single(o, "right", right))
         return false;
     drop_name(o, left->items[0]);

@@ -8,134 +8,63 @@
 
 // ---- values ------------------------------------------------------------------------------------
 
-static double add(double a, double b)
+static double calculate(enum mql_op op, double a, double b)
 {
-    return a + b;
+    if (op == MQL_OP_ADD)
+        return a + b;
+    if (op == MQL_OP_SUB)
+        return a - b;
+    if (op == MQL_OP_MUL)
+        return a * b;
+    if (op == MQL_OP_DIV)
+        return a / b;
+    if (op == MQL_OP_MOD)
+        return fmod(a, b);
+    if (op == MQL_OP_POW)
+        return isnan(a) ? NAN : pow(a, b); // NaN must stay NaN, but in C pow(NaN, 0) is 1
+    return atan2(a, b);
 }
 
-static double sub(double a, double b)
+static bool compare(enum mql_op op, double a, double b)
 {
-    return a - b;
+    if (op == MQL_OP_GT)
+        return a > b;
+    if (op == MQL_OP_LT)
+        return a < b;
+    if (op == MQL_OP_GE)
+        return a >= b;
+    if (op == MQL_OP_LE)
+        return a <= b;
+    bool is_equal = isnan(a) ? isnan(b) : a == b; // NaN equals NaN, and differs from every number.
+    return is_equal == (op == MQL_OP_EQ);
 }
 
-static double mul(double a, double b)
+static double compute(const struct mql_binary *operation, double a, double b)
 {
-    return a * b;
-}
-
-static double divide(double a, double b)
-{
-    return a / b;
-}
-
-static double power(double a, double b)
-{
-    return isnan(a) ? NAN : pow(a, b); // NaN must stay NaN, but in C pow(NaN, 0) is 1
-}
-
-static const struct {
-    enum mql_op op;
-    double (*fn)(double, double);
-} ARITHMETIC[] = {
-    {MQL_OP_ADD, add},  {MQL_OP_SUB, sub},   {MQL_OP_MUL, mul},     {MQL_OP_DIV, divide},
-    {MQL_OP_MOD, fmod}, {MQL_OP_POW, power}, {MQL_OP_ATAN2, atan2},
-};
-
-// NaN equals NaN, and differs from every number.
-static bool is_equal(double a, double b)
-{
-    return isnan(a) ? isnan(b) : a == b;
-}
-
-static bool is_not_equal(double a, double b)
-{
-    return !is_equal(a, b);
-}
-
-static bool is_greater(double a, double b)
-{
-    return a > b;
-}
-
-static bool is_less(double a, double b)
-{
-    return a < b;
-}
-
-static bool is_at_least(double a, double b)
-{
-    return a >= b;
-}
-
-static bool is_at_most(double a, double b)
-{
-    return a <= b;
-}
-
-static const struct {
-    enum mql_op op, mirrored;
-    bool (*fn)(double, double);
-} COMPARISONS[] = {
-    {MQL_OP_EQ, MQL_OP_EQ, is_equal},    {MQL_OP_NE, MQL_OP_NE, is_not_equal},
-    {MQL_OP_GT, MQL_OP_LT, is_greater},  {MQL_OP_LT, MQL_OP_GT, is_less},
-    {MQL_OP_GE, MQL_OP_LE, is_at_least}, {MQL_OP_LE, MQL_OP_GE, is_at_most},
-};
-
-struct computing {
-    double (*arithmetic)(double, double); // exactly one of the two functions is set
-    bool (*comparison)(double, double);
-    bool is_bool;
-    bool drops_nan; // a NaN on the right side gives NaN
-};
-
-static struct computing computing_of(const struct mql_binary *b)
-{
-    struct computing c = {.is_bool = b->is_bool};
-    for (size_t i = 0; i < ARRAY_LEN(ARITHMETIC); i++) {
-        if (ARITHMETIC[i].op == b->op)
-            c.arithmetic = ARITHMETIC[i].fn;
-    }
-    for (size_t i = 0; i < ARRAY_LEN(COMPARISONS); i++) {
-        if (COMPARISONS[i].op == b->op)
-            c.comparison = COMPARISONS[i].fn;
-    }
-    return c;
-}
-
-static double compute(const struct computing *c, double a, double b)
-{
-    if (c->arithmetic)
-        return c->arithmetic(a, b);
-    assert(c->comparison);
-    if (!c->is_bool)
-        return c->comparison(a, b) ? a : NAN;
-    if (isnan(a))
-        return NAN;
-    return c->comparison(a, b) ? 1 : 0;
+    if (!mql_op_is_comparison(operation->op))
+        return calculate(operation->op, a, b);
+    bool holds = compare(operation->op, a, b);
+    if (!operation->is_bool)
+        return holds ? a : NAN;
+    return isnan(a) ? NAN : (double)holds;
 }
 
 // ---- a comparison whose right side is a comparison too ------------------------------------------
 
-static bool is_call_of(const struct mql_expr *e, const char *const *names, size_t count)
+static bool is_call_of(const struct mql_expr *e, const char *names)
 {
-    for (size_t i = 0; e->kind == MQL_CALL && i < count; i++) {
-        if (str_eq_nocase(e->call.name, str_c(names[i])))
-            return true;
-    }
-    return false;
+    return e->kind == MQL_CALL && str_is_one_of(e->call.func->name, names);
 }
 
 static bool is_always_scalar(const struct mql_expr *e)
 {
-    static const char *const NAMES[] = {"now", "pi",   "scalar", "start",
-                                        "end", "step", "time",   "timezone_offset"};
     while (e->kind == MQL_BINARY) { // an operation is scalar if both sides are
         if (!is_always_scalar(e->binary.right))
             return false;
         e = e->binary.left;
     }
     return e->kind == MQL_NUMBER || e->kind == MQL_DURATION ||
-           is_call_of(e, NAMES, ARRAY_LEN(NAMES));
+           is_call_of(e, "now pi scalar start end step time timezone_offset");
 }
 
 // Returns whether e compares vectors. In its result, NaN means that a value was filtered out.
@@ -150,15 +79,15 @@ static bool is_comparison_of_vectors(const struct mql_expr *e)
 
 // ---- arithmetic and comparisons ----------------------------------------------------------------
 
-static void compute_pair(const struct operation *o, const struct computing *c,
-                         const struct mql_series *left, const struct mql_series *right,
-                         double *into)
+// With drops_nan, a NaN on the right side gives NaN.
+static void compute_pair(const struct operation *o, bool drops_nan, const struct mql_series *left,
+                         const struct mql_series *right, double *into)
 {
     const struct mql_binary *b = operation_of(o);
     for (size_t i = 0; i < o->range->points; i++) {
         double x = left->values[i], y = right->values[i];
         bool has_x = !isnan(x), has_y = !isnan(y);
-        if (has_x && !has_y && c->drops_nan) {
+        if (has_x && !has_y && drops_nan) {
             into[i] = NAN;
             continue;
         }
@@ -166,16 +95,16 @@ static void compute_pair(const struct operation *o, const struct computing *c,
             x = b->fill_left->number.value;
         if (has_x && !has_y && b->fill_right)
             y = b->fill_right->number.value;
-        into[i] = compute(c, x, y);
+        into[i] = compute(b, x, y);
     }
 }
 
 static bool eval_computed(struct operation *o, struct mql_vec *ret)
 {
     const struct mql_binary *b = operation_of(o);
-    struct computing c = computing_of(b);
-    c.drops_nan = c.comparison && !b->fill_right && is_comparison_of_vectors(b->right);
-    if (c.arithmetic) { // comparisons keep all-NaN series, since NaN may be a real value there
+    bool is_comparison = mql_op_is_comparison(b->op);
+    bool drops_nan = is_comparison && !b->fill_right && is_comparison_of_vectors(b->right);
+    if (!is_comparison) { // comparisons keep all-NaN series, since NaN may be a real value there
         mql_vec_remove_empty(&o->left, o->range->points);
         mql_vec_remove_empty(&o->right, o->range->points);
     }
@@ -186,15 +115,14 @@ static bool eval_computed(struct operation *o, struct mql_vec *ret)
     if (!binary_match(o, &m))
         return false;
     for (size_t i = 0; i < m.into.count; i++)
-        compute_pair(o, &c, m.left.items[i], m.right.items[i], m.into.items[i]->values);
+        compute_pair(o, drops_nan, m.left.items[i], m.right.items[i], m.into.items[i]->values);
     mql_vec_add_all(ret, o->q->mem, &m.into);
     return true;
 }
 
 static bool is_union(const struct mql_expr *e)
 {
-    static const char *const NAMES[] = {"", "union"};
-    return is_call_of(e, NAMES, ARRAY_LEN(NAMES));
+    return (e->kind == MQL_CALL && e->call.name.n == 0) || is_call_of(e, "union");
 }
 
 static bool has_value_at(const struct mql_vec *v, size_t point, double x)
@@ -234,8 +162,7 @@ static bool eval_operation(struct operation *o, struct mql_vec *ret)
     const struct mql_binary *b = operation_of(o);
     if ((b->op == MQL_OP_EQ || b->op == MQL_OP_NE) && (is_union(b->left) || is_union(b->right)))
         return eval_membership(o, ret);
-    struct computing c = computing_of(b);
-    return c.arithmetic || c.comparison ? eval_computed(o, ret) : binary_set(o, ret);
+    return binary_is_set(b->op) ? binary_set(o, ret) : eval_computed(o, ret);
 }
 
 // ---- operands ----------------------------------------------------------------------------------
@@ -282,9 +209,8 @@ static bool eval_operands(struct operation *o)
 // kept.
 static bool is_mirrored(const struct mql_binary *b)
 {
-    static const char *const TIME[] = {"time"};
     return mql_op_is_comparison(b->op) && b->right->kind != MQL_NUMBER &&
-           (b->left->kind == MQL_NUMBER || is_call_of(b->left, TIME, ARRAY_LEN(TIME)));
+           (b->left->kind == MQL_NUMBER || is_call_of(b->left, "time"));
 }
 
 static struct mql_expr *mirrored(struct eval *q, const struct mql_expr *e)
@@ -292,10 +218,11 @@ static struct mql_expr *mirrored(struct eval *q, const struct mql_expr *e)
     struct mql_expr *copy = mql_node_copy(q->mem, e);
     copy->binary.left = e->binary.right;
     copy->binary.right = e->binary.left;
-    for (size_t i = 0; i < ARRAY_LEN(COMPARISONS); i++) {
-        if (COMPARISONS[i].op == e->binary.op)
-            copy->binary.op = COMPARISONS[i].mirrored;
-    }
+    enum mql_op op = e->binary.op;
+    if (op == MQL_OP_GT || op == MQL_OP_LT)
+        copy->binary.op = op == MQL_OP_GT ? MQL_OP_LT : MQL_OP_GT;
+    if (op == MQL_OP_GE || op == MQL_OP_LE)
+        copy->binary.op = op == MQL_OP_GE ? MQL_OP_LE : MQL_OP_GE;
     return copy;
 }
 

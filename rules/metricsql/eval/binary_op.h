@@ -26,10 +26,10 @@ struct matches {
 // Errors: ERR_INVALID "duplicate time series on the left side of + on(a): {…} and {…}".
 bool binary_match(struct operation *o, struct matches *ret);
 
-// Returns the key that series are matched by: the labels of on(…), or all but those of ignoring(…).
-str binary_key(const struct operation *o, const struct mql_series *s);
+// Groups by the labels that series are matched by: those of on(…), or all but those of ignoring(…).
 bool binary_group(const struct operation *o, const struct mql_vec *v, struct mql_groups *ret);
 
+bool binary_is_set(enum mql_op op); // true for the operators that binary_set evaluates
 bool binary_set(struct operation *o, struct mql_vec *ret);
 
 // Returns label filters that all the series satisfy, for labels with few values. They are sorted by

@@ -43,28 +43,15 @@ static const struct mql_vec *right_of(const struct operation *o, const struct si
     return takes_scalar && mql_vec_is_scalar(&o->right) ? &o->right : NULL;
 }
 
-// Evaluates `and` and `if`.
-static bool eval_and(struct operation *o, struct sides *s, struct mql_vec *ret)
+// Evaluates `and` and `if` (if `wants`), or `unless` and `ifnot`.
+static bool eval_filter(struct operation *o, struct sides *s, bool wants, struct mql_vec *ret)
 {
     map_each (struct mql_group, l, &s->left.map) {
         const struct mql_vec *right = right_of(o, s, l->key);
-        if (!right)
-            continue;
-        if (!keep_where(o, &l->series, right, true))
+        if (right && !keep_where(o, &l->series, right, wants))
             return false;
-        mql_vec_add_all(ret, o->q->mem, &l->series);
-    }
-    return true;
-}
-
-// Evaluates `unless` and `ifnot`.
-static bool eval_unless(struct operation *o, struct sides *s, struct mql_vec *ret)
-{
-    map_each (struct mql_group, l, &s->left.map) {
-        const struct mql_vec *right = right_of(o, s, l->key);
-        if (right && !keep_where(o, &l->series, right, false))
-            return false;
-        mql_vec_add_all(ret, o->q->mem, &l->series);
+        if (right || !wants)
+            mql_vec_add_all(ret, o->q->mem, &l->series);
     }
     return true;
 }
@@ -135,30 +122,27 @@ static bool eval_or(struct operation *o, struct sides *s, struct mql_vec *ret)
     return true;
 }
 
-static const struct {
-    enum mql_op op;
-    bool (*eval)(struct operation *o, struct sides *s, struct mql_vec *ret);
-} SET_OPS[] = {
-    {MQL_OP_AND, eval_and},      {MQL_OP_IF, eval_and}, {MQL_OP_UNLESS, eval_unless},
-    {MQL_OP_IFNOT, eval_unless}, {MQL_OP_OR, eval_or},  {MQL_OP_DEFAULT, eval_default},
-};
-
-static bool run(struct operation *o, struct sides *s, struct mql_vec *ret)
+bool binary_is_set(enum mql_op op)
 {
-    if (!binary_group(o, &o->left, &s->left) || !binary_group(o, &o->right, &s->right))
-        return false;
-    for (size_t i = 0; i < ARRAY_LEN(SET_OPS); i++) {
-        if (SET_OPS[i].op == operation_of(o)->op)
-            return SET_OPS[i].eval(o, s, ret);
-    }
-    return err_set(o->q->err, ERR_UNSUPPORTED, "unknown binary op");
+    return op == MQL_OP_AND || op == MQL_OP_IF || op == MQL_OP_UNLESS || op == MQL_OP_IFNOT ||
+           op == MQL_OP_OR || op == MQL_OP_DEFAULT;
+}
+
+static void sides_done(struct sides *s)
+{
+    mql_groups_done(&s->left);
+    mql_groups_done(&s->right);
 }
 
 bool binary_set(struct operation *o, struct mql_vec *ret)
 {
-    struct sides s = {{.mem = o->q->mem}, {.mem = o->q->mem}};
-    bool ok = run(o, &s, ret);
-    mql_groups_done(&s.left);
-    mql_groups_done(&s.right);
-    return ok;
+    defer(sides_done) struct sides s = {{.mem = o->q->mem}, {.mem = o->q->mem}};
+    enum mql_op op = operation_of(o)->op;
+    if (!binary_group(o, &o->left, &s.left) || !binary_group(o, &o->right, &s.right))
+        return false;
+    if (op == MQL_OP_OR)
+        return eval_or(o, &s, ret);
+    if (op == MQL_OP_DEFAULT)
+        return eval_default(o, &s, ret);
+    return eval_filter(o, &s, op == MQL_OP_AND || op == MQL_OP_IF, ret);
 }

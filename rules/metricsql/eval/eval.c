@@ -3,7 +3,6 @@
 
 #include <math.h>
 
-#include "base/core/alloc.h"
 #include "base/core/f64.h"
 #include "rules/metricsql/eval/eval_internal.h"
 #include "rules/metricsql/eval/rollup.h"
@@ -54,55 +53,31 @@ bool eval_spend(struct eval *q, uint64_t samples)
 
 // ---- series ------------------------------------------------------------------------------------
 
-struct mql_series *eval_series(struct eval *q, size_t points)
+struct mql_series *eval_like(struct eval *q, const struct mql_series *s, size_t points, double v)
 {
     if (!eval_has_room(q, sizeof(struct mql_series) + points * sizeof(double)))
         return NULL;
-    struct mql_series *s = arena_new(q->mem, struct mql_series);
-    s->values = arena_alloc_raw(q->mem, points * sizeof(double));
-    return s;
-}
-
-static struct mql_series *like(struct eval *q, const struct mql_series *s, size_t points)
-{
-    struct mql_series *copy = eval_series(q, points);
-    if (!copy)
-        return NULL;
-    copy->name = s->name;
-    mql_series_set_labels(copy, q->mem, s->labels, s->label_count);
+    struct mql_series *copy = arena_new(q->mem, struct mql_series);
+    *copy = mql_series_named_like(s, q->mem);
+    copy->values = arena_alloc_raw(q->mem, points * sizeof(double));
+    mql_series_fill(copy, points, v);
     return copy;
 }
 
 struct mql_series *eval_copy(struct eval *q, const struct mql_series *s, size_t points)
 {
-    struct mql_series *copy = like(q, s, points);
+    struct mql_series *copy = eval_like(q, s, points, 0);
     if (copy)
         memcpy(copy->values, s->values, points * sizeof(double));
     return copy;
 }
 
-static void fill(double *values, size_t points, double v)
+double *eval_constant(struct eval *q, const struct range *r, double v, struct mql_vec *ret)
 {
-    for (size_t i = 0; i < points; i++)
-        values[i] = v;
-}
-
-struct mql_series *eval_like(struct eval *q, const struct mql_series *s, size_t points, double v)
-{
-    struct mql_series *copy = like(q, s, points);
-    if (copy)
-        fill(copy->values, points, v);
-    return copy;
-}
-
-bool eval_constant(struct eval *q, const struct range *r, double v, struct mql_vec *ret)
-{
-    struct mql_series *s = eval_series(q, r->points);
-    if (!s)
-        return false;
-    fill(s->values, r->points, v);
-    mql_vec_add(ret, q->mem, s);
-    return true;
+    struct mql_series *s = eval_like(q, &(struct mql_series){0}, r->points, v);
+    if (s)
+        mql_vec_add(ret, q->mem, s);
+    return s ? s->values : NULL;
 }
 
 str eval_number_text(struct eval *q, double v)
@@ -127,22 +102,12 @@ bool args_check(struct eval *q, size_t count, size_t min, size_t max)
     return err_set(q->err, ERR_INVALID, "unexpected number of args; got %zu; want %zu", count, min);
 }
 
-bool arg_scalar(struct eval *q, UNUSED const struct range *r, const struct mql_vec *arg,
-                size_t index, const double **ret)
+bool arg_scalar(struct eval *q, const struct mql_vec *arg, size_t index, const double **ret)
 {
     if (arg->count != 1)
         return err_set(q->err, ERR_INVALID, "arg #%zu must be a scalar", index + 1);
     *ret = arg->items[0]->values;
     return true;
-}
-
-bool arg_int(struct eval *q, const struct mql_vec *arg, size_t index, int64_t *ret)
-{
-    const double *values = NULL;
-    bool ok = arg_scalar(q, NULL, arg, index, &values);
-    if (ok && values)
-        *ret = mql_to_int(values[0]);
-    return ok;
 }
 
 // A string is represented as a series without values whose name is the text.
@@ -166,6 +131,16 @@ struct mql_vec *eval_args(struct eval *q, const struct range *r, const struct mq
 }
 
 // ---- nodes -------------------------------------------------------------------------------------
+
+static int compare_name(const void *name, const void *row)
+{
+    return str_cmp(*(const str *)name, str_c(*(const char *const *)row));
+}
+
+const void *eval_find_row(str name, const void *rows, size_t count, size_t row_bytes)
+{
+    return bsearch(&name, rows, count, row_bytes, compare_name);
+}
 
 bool eval_fail(struct eval *q, const struct mql_expr *e)
 {
@@ -202,14 +177,6 @@ static bool eval_duration(struct eval *q, const struct range *r, const struct mq
     return eval_constant(q, r, (double)ms / 1000, ret);
 }
 
-static bool eval_call(struct eval *q, const struct range *r, const struct mql_expr *e,
-                      struct mql_vec *ret)
-{
-    if (e->call.func->class == MQL_FUNC_ROLLUP)
-        return eval_rollup_call(q, r, e, ret);
-    return eval_transform(q, r, e, ret);
-}
-
 bool eval_expr(struct eval *q, const struct range *r, const struct mql_expr *e, struct mql_vec *ret)
 {
     switch (e->kind) {
@@ -223,7 +190,9 @@ bool eval_expr(struct eval *q, const struct range *r, const struct mql_expr *e, 
     case MQL_ROLLUP:
         return eval_rollup_bare(q, r, e, ret);
     case MQL_CALL:
-        return eval_call(q, r, e, ret);
+        if (e->call.func->class == MQL_FUNC_ROLLUP)
+            return eval_rollup_call(q, r, e, ret);
+        return eval_transform(q, r, e, ret);
     case MQL_AGGREGATE:
         return eval_aggregate(q, r, e, ret);
     case MQL_BINARY:
@@ -240,37 +209,13 @@ bool eval_expr(struct eval *q, const struct range *r, const struct mql_expr *e, 
 // Returns whether the outermost function or operator determines the order of the series.
 static bool is_ordered(const struct mql_expr *e)
 {
-    static const char *const NAMES[] = {
-        "sort",
-        "sort_desc",
-        "limit_offset",
-        "sort_by_label",
-        "sort_by_label_desc",
-        "sort_by_label_numeric",
-        "sort_by_label_numeric_desc",
-        "topk",
-        "bottomk",
-        "outliersk",
-        "topk_max",
-        "topk_min",
-        "topk_avg",
-        "topk_median",
-        "topk_last",
-        "bottomk_max",
-        "bottomk_min",
-        "bottomk_avg",
-        "bottomk_median",
-        "bottomk_last",
-    };
     if (e->kind == MQL_BINARY)
         return e->binary.op == MQL_OP_OR;
     if (e->kind != MQL_CALL && e->kind != MQL_AGGREGATE)
         return false;
-    for (size_t i = 0; i < ARRAY_LEN(NAMES); i++) {
-        if (str_eq_nocase(e->call.name, str_c(NAMES[i])))
-            return true;
-    }
-    return false;
+    str name = e->call.func->name;
+    return str_starts(name, S("sort")) || str_starts(name, S("topk")) ||
+           str_starts(name, S("bottomk")) || str_is_one_of(name, "limit_offset outliersk");
 }
 
 static bool check_unique(struct eval *q, const struct mql_vec *v)
@@ -292,15 +237,9 @@ static bool check_unique(struct eval *q, const struct mql_vec *v)
 static struct mql_limits with_defaults(const struct mql_limits *given)
 {
     struct mql_limits l = given ? *given : (struct mql_limits){0};
-    if (!l.points_max)
-        l.points_max = MQL_POINTS_MAX;
-    if (!l.subquery_points_max)
-        l.subquery_points_max = MQL_SUBQUERY_POINTS_MAX;
-    if (!l.bytes_max)
-        l.bytes_max = MQL_EVAL_BYTES_MAX;
-    if (!l.samples_max)
-        l.samples_max = MQL_SAMPLES_MAX;
-    return l;
+    return (struct mql_limits){l.points_max ?: MQL_POINTS_MAX,
+                               l.subquery_points_max ?: MQL_SUBQUERY_POINTS_MAX,
+                               l.bytes_max ?: MQL_EVAL_BYTES_MAX, l.samples_max ?: MQL_SAMPLES_MAX};
 }
 
 static bool run(struct eval *q, const struct mql_expr *e, struct mql_result *ret)
@@ -333,8 +272,8 @@ bool mql_eval(const struct mql_expr *e, const struct mql_query *query, struct ar
                      .err = err};
     bool ok = run(&q, e, ret);
     mql_cache_trim(q.cache);
-    mql_scratch_done(&q.scratch);
-    mql_scratch_done(&q.values);
-    mem_free(q.timestamps);
+    vec_done(&q.scratch);
+    vec_done(&q.values);
+    vec_done(&q.timestamps);
     return ok;
 }

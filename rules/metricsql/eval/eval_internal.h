@@ -14,8 +14,7 @@ struct eval {
     uint64_t samples;           // samples read so far
     struct mql_scratch scratch; // for statistics
     struct mql_scratch values;  // samples of the series being rolled up, or one point of a group
-    int64_t *timestamps;        // the timestamps of `values`; heap
-    size_t timestamp_cap;
+    VEC(int64_t) timestamps;    // the timestamps of `values`; heap
     struct err *err;
 };
 
@@ -49,13 +48,12 @@ struct mql_vec *eval_args(struct eval *q, const struct range *r, const struct mq
 
 // ---- making series -----------------------------------------------------------------------------
 
-// Returns a series with uninitialized values, or NULL with ERR_LIMIT if memory is exhausted.
-struct mql_series *eval_series(struct eval *q, size_t points);
+// These return NULL with ERR_LIMIT if memory is exhausted.
 struct mql_series *eval_copy(struct eval *q, const struct mql_series *s, size_t points);
 // Returns a series with the name and labels of s, and v at every point.
 struct mql_series *eval_like(struct eval *q, const struct mql_series *s, size_t points, double v);
-// Adds a series without labels that has v at every point.
-bool eval_constant(struct eval *q, const struct range *r, double v, struct mql_vec *ret);
+// Adds a series without labels that has v at every point, and returns its values.
+double *eval_constant(struct eval *q, const struct range *r, double v, struct mql_vec *ret);
 // Checks that `bytes` more stay within the memory limit. Errors: ERR_LIMIT.
 bool eval_has_room(struct eval *q, size_t bytes);
 // Counts samples against the limit. Errors: ERR_LIMIT.
@@ -64,15 +62,17 @@ bool eval_spend(struct eval *q, uint64_t samples);
 // ---- arguments ---------------------------------------------------------------------------------
 
 // `index` counts from 0. It is only used for errors such as "arg #1 must be a scalar".
-bool arg_scalar(struct eval *q, const struct range *r, const struct mql_vec *arg, size_t index,
-                const double **ret);
-bool arg_int(struct eval *q, const struct mql_vec *arg, size_t index, int64_t *ret);
+bool arg_scalar(struct eval *q, const struct mql_vec *arg, size_t index, const double **ret);
 bool arg_string(struct eval *q, const struct range *r, const struct mql_vec *arg, size_t index,
                 str *ret);
 
 #define ARGS_ANY SIZE_MAX
 // Errors: "unexpected number of args; got 1; want 2".
 bool args_check(struct eval *q, size_t count, size_t min, size_t max);
+
+// Finds a function in a table whose rows begin with a `const char *name` and are sorted by it.
+#define EVAL_FIND(name, rows) eval_find_row(name, rows, ARRAY_LEN(rows), sizeof((rows)[0]))
+const void *eval_find_row(str name, const void *rows, size_t count, size_t row_bytes);
 
 // Prefixes the error with `cannot evaluate "rate(x)"`. Always returns false.
 bool eval_fail(struct eval *q, const struct mql_expr *e);

@@ -3,7 +3,6 @@
 // and @.
 #include <math.h>
 
-#include "base/core/alloc.h"
 #include "base/text/metricsql/words.h"
 #include "rules/metricsql/eval/rollup.h"
 
@@ -55,22 +54,17 @@ static bool positive_duration_of(struct eval *q, const struct mql_expr *e, int64
 
 // ---- samples of the store ----------------------------------------------------------------------
 
-static void load_samples(struct eval *q, const struct memstore_series *s, bool keeps_stale,
-                         size_t *ret_count)
+static void clear_samples(struct eval *q, size_t room)
 {
-    double *values = mql_scratch_get(&q->values, s->count);
-    if (s->count > q->timestamp_cap) {
-        q->timestamp_cap = s->count;
-        q->timestamps = mem_resize(q->timestamps, s->count, sizeof(*q->timestamps));
-    }
-    size_t kept = 0;
-    for (size_t i = 0; i < s->count; i++) {
-        if (!keeps_stale && is_stale_nan(s->values[i]))
-            continue;
-        values[kept] = s->values[i];
-        q->timestamps[kept++] = s->timestamps[i];
-    }
-    *ret_count = kept;
+    q->values.count = q->timestamps.count = 0;
+    vec_reserve(&q->values, room);
+    vec_reserve(&q->timestamps, room);
+}
+
+static void add_sample(struct eval *q, double value, int64_t ts_ms)
+{
+    q->values.items[q->values.count++] = value;
+    q->timestamps.items[q->timestamps.count++] = ts_ms;
 }
 
 static struct mql_series origin_of(struct eval *q, const struct memstore_series *s)
@@ -109,11 +103,14 @@ static bool from_store(struct eval *q, const struct range *r, struct rollup_plan
         return false;
     for (size_t i = 0; i < count; i++) {
         struct mql_series origin = origin_of(q, &found[i]);
-        size_t samples;
         if (!eval_has_room(q, 0) || !eval_spend(q, found[i].count))
             return false;
-        load_samples(q, &found[i], p->func->flags & ROLLUP_STALE, &samples);
-        if (!rollup_series(q, r, p, &origin, q->values.p, q->timestamps, samples, ret))
+        clear_samples(q, found[i].count);
+        for (size_t j = 0; j < found[i].count; j++) {
+            if (p->func->flags & ROLLUP_STALE || !is_stale_nan(found[i].values[j]))
+                add_sample(q, found[i].values[j], found[i].timestamps[j]);
+        }
+        if (!rollup_series(q, r, p, &origin, ret))
             return false;
     }
     return true;
@@ -146,23 +143,6 @@ static bool subquery_range(struct eval *q, const struct range *r, const struct s
                       round_up(r->end + step, step), step, q->limits.subquery_points_max, q->err);
 }
 
-static size_t load_points(struct eval *q, const struct range *r, const struct mql_series *s)
-{
-    double *values = mql_scratch_get(&q->values, r->points);
-    if (r->points > q->timestamp_cap) {
-        q->timestamp_cap = r->points;
-        q->timestamps = mem_resize(q->timestamps, r->points, sizeof(*q->timestamps));
-    }
-    size_t kept = 0;
-    for (size_t i = 0; i < r->points; i++) {
-        if (isnan(s->values[i]))
-            continue;
-        values[kept] = s->values[i];
-        q->timestamps[kept++] = range_at(r, i);
-    }
-    return kept;
-}
-
 // Sets the window of the plan, and finds the points at which the inner expression is evaluated.
 static bool plan_subquery(struct eval *q, const struct range *r, struct rollup_plan *p,
                           const struct source *src, struct range *ret)
@@ -188,8 +168,12 @@ static bool from_subquery(struct eval *q, const struct range *r, struct rollup_p
     for (size_t i = 0; i < series.count; i++) {
         if (!eval_spend(q, inner.points))
             return false;
-        size_t count = load_points(q, &inner, series.items[i]);
-        if (!rollup_series(q, r, p, series.items[i], q->values.p, q->timestamps, count, ret))
+        clear_samples(q, inner.points);
+        for (size_t j = 0; j < inner.points; j++) {
+            if (!isnan(series.items[i]->values[j]))
+                add_sample(q, series.items[i]->values[j], range_at(&inner, j));
+        }
+        if (!rollup_series(q, r, p, series.items[i], ret))
             return false;
     }
     return true;
@@ -198,34 +182,24 @@ static bool from_subquery(struct eval *q, const struct range *r, struct rollup_p
 // ---- absent ------------------------------------------------------------------------------------
 
 bool eval_absent(struct eval *q, const struct range *r, const struct mql_expr *e,
-                 struct mql_vec *ret)
+                 const struct mql_vec *series, bool are_absences, struct mql_vec *ret)
 {
-    if (!eval_constant(q, r, 1, ret))
+    double *values = eval_constant(q, r, 1, ret);
+    if (!values)
         return false;
-    if (e->kind != MQL_SELECTOR || e->selector.count != 1)
+    for (size_t i = 0; i < series->count; i++) {
+        for (size_t j = 0; j < r->points; j++) {
+            if (isnan(series->items[i]->values[j]) == are_absences)
+                values[j] = NAN;
+        }
+    }
+    if (!e || e->kind != MQL_SELECTOR || e->selector.count != 1)
         return true;
     const struct mql_filters *f = &e->selector.alternatives[0];
     for (size_t i = 0; i < f->count; i++) {
         const struct mql_filter *x = &f->items[i];
         if (!x->is_regexp && !x->is_negative && !str_eq(x->label, METRIC_NAME_LABEL))
             mql_series_put(ret->items[ret->count - 1], q->mem, x->label, x->value);
-    }
-    return true;
-}
-
-// Computes absent_over_time from the per-series results: a point is absent only if it is absent in
-// every series. The result of a subquery has no labels.
-static bool absent_of_all(struct eval *q, const struct range *r, const struct source *src,
-                          const struct mql_vec *all, struct mql_vec *ret)
-{
-    if (src->is_subquery ? !eval_constant(q, r, 1, ret) : !eval_absent(q, r, src->series, ret))
-        return false;
-    double *values = ret->items[ret->count - 1]->values;
-    for (size_t i = 0; i < all->count; i++) {
-        for (size_t j = 0; j < r->points; j++) {
-            if (isnan(all->items[i]->values[j]))
-                values[j] = NAN;
-        }
     }
     return true;
 }
@@ -248,8 +222,8 @@ static bool eval_moved(struct eval *q, const struct range *r, struct rollup_plan
                                : from_store(q, &moved, p, src, &all);
     if (!ok)
         return false;
-    if (p->func->flags & ROLLUP_ABSENT)
-        return absent_of_all(q, r, src, &all, ret);
+    if (p->func->flags & ROLLUP_ABSENT) // The result of a subquery has no labels.
+        return eval_absent(q, r, src->is_subquery ? NULL : src->series, &all, true, ret);
     mql_vec_add_all(ret, q->mem, &all);
     return true;
 }
@@ -328,14 +302,15 @@ static bool read_args(struct eval *q, const struct range *r, const struct rollup
     }
     if (!args_check(q, c->count, f->args_min, f->args_max))
         return false;
-    return !f->read || f->read(q, r, c, args, ret);
+    return f->shape != ROLLUP_PLAIN || rollup_read_args(q, r, args, c->count, series_at,
+                                                        f->flags & ROLLUP_MAP && c->count > 1, ret);
 }
 
 bool eval_rollup_call(struct eval *q, const struct range *r, const struct mql_expr *e,
                       struct mql_vec *ret)
 {
     const struct mql_call *c = &e->call;
-    const struct rollup_func *f = rollup_func_find(c->name);
+    const struct rollup_func *f = rollup_func_find(c->func->name);
     size_t series_at = mql_func_series_arg(c->func, c->count);
     struct rollup_args args = {0};
     struct rollup_plan p;

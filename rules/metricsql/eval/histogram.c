@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/metricsql/eval/histogram.h"
 
-#include "base/core/vec.h"
-
 #include <math.h>
 
 // ---- vmrange to le -----------------------------------------------------------------------------
@@ -11,19 +9,12 @@ struct vmrange {
     str start_text, end_text;
     double start, end;
     struct mql_series *series;
-    size_t place; // the original position, which breaks ties
 };
 
 struct ranges {
     struct vmrange *items;
     size_t count, cap;
 };
-
-static void ranges_add(struct eval *q, struct ranges *r, struct vmrange x)
-{
-    x.place = r->count;
-    vec_push_in(r, q->mem, x);
-}
 
 static bool parse_range(str text, struct vmrange *ret)
 {
@@ -35,12 +26,10 @@ static bool parse_range(str text, struct vmrange *ret)
     return str_to_f64(ret->start_text, &ret->start) && str_to_f64(ret->end_text, &ret->end);
 }
 
-static int cmp_ends(const void *a, const void *b)
+static bool ends_first(UNUSED const void *ctx, const struct mql_series *a,
+                       const struct mql_series *b)
 {
-    const struct vmrange *x = a, *y = b;
-    if (x->end != y->end)
-        return x->end < y->end ? -1 : 1;
-    return (x->place > y->place) - (x->place < y->place);
+    return a->rank < b->rank;
 }
 
 static bool has_hits(const struct mql_series *s, size_t points)
@@ -50,21 +39,6 @@ static bool has_hits(const struct mql_series *s, size_t points)
             return true;
     }
     return false;
-}
-
-// Merges two buckets with the same upper bound as upstream does: `from` fills the gaps of `to`,
-// unless the two overlap in time.
-static void merge_into(struct mql_series *to, const struct mql_series *from, size_t points)
-{
-    size_t overlaps = 0;
-    for (size_t i = 0; i < points; i++)
-        overlaps += !isnan(from->values[i]) && !isnan(to->values[i]);
-    if (overlaps > 2 || points <= 2)
-        return;
-    for (size_t i = 0; i < points; i++) {
-        if (!isnan(from->values[i]))
-            to->values[i] = from->values[i];
-    }
 }
 
 static struct vmrange *find_end(const struct ranges *r, str text)
@@ -84,16 +58,18 @@ static bool add_edge(struct eval *q, size_t points, const struct mql_series *lik
     if (!s)
         return false;
     mql_series_set(s, q->mem, S("le"), end_text);
-    ranges_add(q, to, (struct vmrange){.end_text = end_text, .end = end, .series = s});
+    vec_push_in(to, q->mem, (struct vmrange){.end_text = end_text, .end = end, .series = s});
     return true;
 }
 
 // Drops empty buckets, and adds one for each gap between the others and for the range up to +Inf.
-static bool close_gaps(struct eval *q, size_t points, const struct ranges *from, struct ranges *to)
+static bool close_gaps(struct eval *q, size_t points, const struct mql_vec *from, struct ranges *to)
 {
     struct vmrange previous = {0};
     for (size_t i = 0; i < from->count; i++) {
-        struct vmrange x = from->items[i];
+        struct vmrange x = {.series = from->items[i]};
+        parse_range(mql_series_get(x.series, S("vmrange")), &x);
+        mql_series_set(x.series, q->mem, S("vmrange"), S(""));
         if (!has_hits(x.series, points))
             continue;
         if (x.start != previous.end && !find_end(to, x.start_text) &&
@@ -102,9 +78,9 @@ static bool close_gaps(struct eval *q, size_t points, const struct ranges *from,
         mql_series_set(x.series, q->mem, S("le"), x.end_text);
         struct vmrange *same = find_end(to, x.end_text);
         if (same)
-            merge_into(same->series, x.series, points);
+            mql_series_merge(same->series, x.series, points);
         else
-            ranges_add(q, to, x);
+            vec_push_in(to, q->mem, x);
         previous = x;
     }
     if (!previous.series || (isinf(previous.end) && previous.end > 0))
@@ -125,115 +101,66 @@ static void accumulate(const struct ranges *r, size_t points)
     }
 }
 
-static bool convert(struct eval *q, size_t points, struct ranges *r, struct mql_vec *ret)
+static str key_without(struct eval *q, const struct mql_series *s, str label)
 {
-    struct ranges closed = {0};
-    qsort(r->items, r->count, sizeof(*r->items), cmp_ends);
-    if (!close_gaps(q, points, r, &closed))
-        return false;
-    accumulate(&closed, points);
-    for (size_t i = 0; i < closed.count; i++)
-        mql_vec_add(ret, q->mem, closed.items[i].series);
-    return true;
-}
-
-struct range_lists { // one list for each group in an mql_groups
-    struct ranges *items;
-    size_t count, cap;
-};
-
-static struct ranges *list_of(struct eval *q, struct mql_groups *groups, struct range_lists *lists,
-                              str key)
-{
-    // The group holds no series. Its series.count is used as the 1-based index of its list.
-    struct mql_group *g = mql_groups_get(groups, key);
-    if (g->series.count == 0) {
-        vec_push_in(lists, q->mem, (struct ranges){0});
-        g->series.count = lists->count;
-    }
-    return &lists->items[g->series.count - 1];
+    struct mql_series copy = mql_series_named_like(s, q->mem);
+    mql_series_drop(&copy, &label, 1);
+    return mql_series_key(&copy, q->mem);
 }
 
 bool histogram_to_le(struct eval *q, size_t points, const struct mql_vec *buckets,
                      struct mql_vec *ret)
 {
     defer(mql_groups_done) struct mql_groups groups = {.mem = q->mem};
-    struct range_lists lists = {0};
     for (size_t i = 0; i < buckets->count; i++) {
         struct mql_series *s = buckets->items[i];
-        struct vmrange x = {.series = s};
+        struct vmrange x;
         str text = mql_series_get(s, S("vmrange"));
         if (!text.n && mql_series_get(s, S("le")).n)
             mql_vec_add(ret, q->mem, s);
         if (!text.n || !parse_range(text, &x))
             continue;
-        mql_series_remove(s, S("le"));
-        mql_series_remove(s, S("vmrange"));
-        ranges_add(q, list_of(q, &groups, &lists, mql_series_key(s, q->mem)), x);
+        s->rank = x.end;
+        mql_series_set(s, q->mem, S("le"), S(""));
+        mql_groups_add(&groups, key_without(q, s, S("vmrange")), s);
     }
-    for (size_t i = 0; i < lists.count; i++) {
-        if (!convert(q, points, &lists.items[i], ret))
+    map_each (struct mql_group, g, &groups.map) {
+        struct ranges closed = {0};
+        mql_vec_sort_by(&g->series, q->mem, ends_first, NULL);
+        if (!close_gaps(q, points, &g->series, &closed))
             return false;
+        accumulate(&closed, points);
+        for (size_t i = 0; i < closed.count; i++)
+            mql_vec_add(ret, q->mem, closed.items[i].series);
     }
     return true;
 }
 
 // ---- histograms --------------------------------------------------------------------------------
 
-static int cmp_le(const void *a, const void *b)
-{
-    const struct bucket *x = a, *y = b;
-    return (x->le > y->le) - (x->le < y->le);
-}
-
-struct histograms {
-    struct histogram *items;
-    size_t count, cap;
-};
-
-static struct histogram *histogram_of(struct eval *q, struct mql_groups *groups,
-                                      struct histograms *list, str key)
-{
-    struct mql_group *g = mql_groups_get(groups, key);
-    if (g->series.count == 0) { // series.count holds the 1-based index of the group's histogram
-        vec_push_in(list, q->mem, (struct histogram){0});
-        g->series.count = list->count;
-    }
-    return &list->items[g->series.count - 1];
-}
-
-static str key_without_le(struct eval *q, const struct mql_series *s)
-{
-    struct mql_series copy = {.name = s->name};
-    mql_series_set_labels(&copy, q->mem, s->labels, s->label_count);
-    mql_series_remove(&copy, S("le"));
-    return mql_series_key(&copy, q->mem);
-}
-
 bool histogram_group(struct eval *q, const struct mql_vec *buckets, bool takes_off,
-                     struct histogram **ret, size_t *ret_count)
+                     struct histograms *ret)
 {
     defer(mql_groups_done) struct mql_groups groups = {.mem = q->mem};
-    struct histograms list = {0};
     for (size_t i = 0; i < buckets->count; i++) {
         struct mql_series *s = buckets->items[i];
-        struct bucket b = {.series = s};
-        str le = mql_series_get(s, S("le"));
-        if (!le.n || !str_to_f64(le, &b.le))
+        if (!str_to_f64(mql_series_get(s, S("le")), &s->rank))
             continue;
         if (!eval_has_room(q, 0))
             return false;
-        if (takes_off) {
-            s->name = S("");
-            mql_series_remove(s, S("le"));
-        }
-        struct histogram *h = histogram_of(q, &groups, &list, key_without_le(q, s));
-        vec_push_in(h, q->mem, b);
+        if (takes_off)
+            mql_series_drop(s, (str[]){METRIC_NAME_LABEL, S("le")}, 2);
+        mql_groups_add(&groups, key_without(q, s, S("le")), s);
     }
-    for (size_t i = 0; i < list.count; i++)
-        qsort(list.items[i].items, list.items[i].count, sizeof(struct bucket), cmp_le);
-    *ret = list.items;
-    *ret_count = list.count;
+    *ret = (struct histograms){0};
+    map_each (struct mql_group, g, &groups.map) {
+        struct histogram h = {0};
+        mql_vec_sort_by(&g->series, q->mem, ends_first, NULL);
+        for (size_t i = 0; i < g->series.count; i++)
+            vec_push_in(&h, q->mem,
+                        (struct bucket){g->series.items[i]->rank, g->series.items[i], 0});
+        vec_push_in(ret, q->mem, h);
+    }
     return true;
 }
 

@@ -21,10 +21,14 @@ struct histogram {
     size_t count, cap;
 };
 
+struct histograms {
+    VEC_MEMBERS(struct histogram);
+};
+
 // Groups buckets whose labels differ only in le, in order of first appearance, and sorts each
 // group. If takes_off, le and the metric name are removed from the series.
 bool histogram_group(struct eval *q, const struct mql_vec *buckets, bool takes_off,
-                     struct histogram **ret, size_t *ret_count);
+                     struct histograms *ret);
 // Adds up buckets with the same le.
 void histogram_merge_same(struct histogram *h, size_t points);
 // Makes the values at `point` non-decreasing in le. A gap takes the value of the bucket below.

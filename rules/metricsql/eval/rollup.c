@@ -205,32 +205,30 @@ struct mql_series *rollup_map_at(struct rollup_map *m, str label, str value)
     }
     value = arena_str(m->q->mem, value);
     mql_series_set(s, m->q->mem, label, value);
-    mql_vec_add(&mql_groups_get(&m->series, value)->series, m->q->mem, s);
+    mql_groups_add(&m->series, value, s);
     return s;
 }
 
-static bool run_map(struct eval *q, const struct range *r, const struct rollup_plan *p,
-                    const struct mql_series *named, struct rollup_samples samples,
-                    struct mql_vec *ret)
+void rollup_map_count(struct rollup_map *m, str label, str value, size_t point)
 {
-    defer(mql_groups_done) struct mql_groups groups = {.mem = q->mem};
-    struct rollup_map map = {.q = q, .origin = named, .points = r->points, .series = groups};
-    double *unused = named->values;
-    bool ok = rollup_windows(q, r, p, p->steps[0].fn, samples, 0, &map, unused);
-    groups = map.series; // so that defer frees the grown map
-    if (!ok)
-        return false;
-    map_each (struct mql_group, g, &groups.map)
-        mql_vec_add_all(ret, q->mem, &g->series);
-    return true;
+    struct mql_series *s = rollup_map_at(m, label, value);
+    if (s)
+        s->values[point] = isnan(s->values[point]) ? 1 : s->values[point] + 1;
+}
+
+bool rollup_map_finish(struct rollup_map *m, struct mql_vec *ret)
+{
+    map_each (struct mql_group, g, &m->series.map)
+        mql_vec_add_all(ret, m->q->mem, &g->series);
+    mql_groups_done(&m->series);
+    return !m->failed;
 }
 
 bool rollup_series(struct eval *q, const struct range *r, const struct rollup_plan *p,
-                   const struct mql_series *origin, double *values, int64_t *timestamps,
-                   size_t count, struct mql_vec *ret)
+                   const struct mql_series *origin, struct mql_vec *ret)
 {
-    prepare(p, values, timestamps, count);
-    struct rollup_samples samples = {values, timestamps, count};
+    struct rollup_samples samples = {q->values.items, q->timestamps.items, q->values.count};
+    prepare(p, q->values.items, samples.timestamps, samples.count);
     for (size_t i = 0; i < p->step_count; i++) {
         struct mql_series *s = eval_like(q, origin, r->points, NAN);
         if (!s)
@@ -239,14 +237,12 @@ bool rollup_series(struct eval *q, const struct range *r, const struct rollup_pl
             mql_series_set(s, q->mem, S("rollup"), p->steps[i].tag);
         if (!p->keeps_name)
             s->name = S("");
-        if (p->func->flags & ROLLUP_MAP) {
-            if (!run_map(q, r, p, s, samples, ret))
-                return false;
-            continue;
-        }
-        if (!rollup_windows(q, r, p, p->steps[i].fn, samples, 0, NULL, s->values))
+        struct rollup_map map = {.q = q, .origin = s, .points = r->points, .series.mem = q->mem};
+        bool ok = rollup_windows(q, r, p, p->steps[i].fn, samples, 0, &map, s->values);
+        if (!rollup_map_finish(&map, ret) || !ok)
             return false;
-        mql_vec_add(ret, q->mem, s);
+        if (!(p->func->flags & ROLLUP_MAP))
+            mql_vec_add(ret, q->mem, s);
     }
     return true;
 }

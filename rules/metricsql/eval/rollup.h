@@ -18,7 +18,8 @@ struct rollup_map {
     bool failed;              // a limit was exceeded, and q->err is set
 };
 
-// What a function sees at one point.
+// What a function sees at one point. Aggregates use the same functions for a group's values,
+// without timestamps and without a sample before or after.
 struct rollup_window {
     double prev; // the sample before the window; NaN if there is none or it is too old
     int64_t prev_ts;
@@ -30,18 +31,20 @@ struct rollup_window {
     size_t point;
     const struct rollup_args *args;
     struct mql_scratch *scratch;
-    struct rollup_map *map; // set for functions with ROLLUP_MAP
+    struct rollup_map *map; // the output of functions with ROLLUP_MAP
 };
 
 typedef double rollup_fn(const struct rollup_window *w);
 
 struct rollup_args {     // the function's arguments other than its series
-    const double *a, *b; // scalars: one value per point
+    const double *a, *b; // the first two scalars: one value per point
     str label;
-    const double *phis;
-    const str *phi_texts;
-    size_t phi_count;
+    VEC(double) phis; // the first value of each scalar
 };
+
+// Reads all arguments but the series. They are scalars, except that the first may be a label.
+bool rollup_read_args(struct eval *q, const struct range *r, const struct mql_vec *args,
+                      size_t count, size_t series_at, bool has_label, struct rollup_args *ret);
 
 enum rollup_flag {
     ROLLUP_BEFORE = 1 << 0,      // needs the sample before the window
@@ -69,16 +72,12 @@ struct rollup_func {
     const char *name;
     rollup_fn *fn;
     unsigned flags;
-    // Reads the evaluated arguments, in which the series argument is empty. NULL if there are no
-    // others.
-    bool (*read)(struct eval *q, const struct range *r, const struct mql_call *c,
-                 const struct mql_vec *args, struct rollup_args *ret);
     size_t args_min, args_max;
     enum rollup_shape shape;
     enum rollup_prepare prepare;
 };
 
-const struct rollup_func *rollup_func_find(str name); // case-insensitive; NULL if unknown
+const struct rollup_func *rollup_func_find(str name); // in lower case; NULL if unknown
 // Returns Prometheus's form of changes() or resets(), and any other function as it is.
 const struct rollup_func *rollup_func_as_prometheus(const struct rollup_func *f);
 // Finds a function that aggr_over_time accepts, or returns NULL.
@@ -103,10 +102,10 @@ struct rollup_plan {
 bool rollup_plan_init(struct rollup_plan *p, struct eval *q, const struct rollup_func *f,
                       const struct mql_expr *e);
 
-// Rolls up one series and adds the results to `ret`. Modifies `values`.
+// Rolls up the series whose samples are in q->values and q->timestamps, and adds the results to
+// `ret`. Modifies the values.
 bool rollup_series(struct eval *q, const struct range *r, const struct rollup_plan *p,
-                   const struct mql_series *origin, double *values, int64_t *timestamps,
-                   size_t count, struct mql_vec *ret);
+                   const struct mql_series *origin, struct mql_vec *ret);
 
 // The samples of one series, from before the first window to the last point.
 struct rollup_samples {
@@ -127,6 +126,10 @@ void rollup_delta_values(double *values, size_t count);
 // Returns the output series for this label value, creating it if needed. Returns NULL if a limit is
 // exceeded.
 struct mql_series *rollup_map_at(struct rollup_map *m, str label, str value);
+// Counts one more occurrence of the label value at the point.
+void rollup_map_count(struct rollup_map *m, str label, str value, size_t point);
+// Adds the output series to `ret`, and frees the map. Returns false if a limit was exceeded.
+bool rollup_map_finish(struct rollup_map *m, struct mql_vec *ret);
 
 // ---- evaluation: eval_rollup.c -----------------------------------------------------------------
 
@@ -135,9 +138,10 @@ bool eval_rollup_call(struct eval *q, const struct range *r, const struct mql_ex
 // Evaluates a selector, or an expression with a window, offset or @, outside a rollup function.
 bool eval_rollup_bare(struct eval *q, const struct range *r, const struct mql_expr *e,
                       struct mql_vec *ret);
-// Adds a series of ones, labeled with the equality filters of the selector e.
+// Adds a series that is 1 wherever none of `series` has a value or, with are_absences, wherever all
+// have one. If e is a selector, its equality filters become the labels. e may be NULL.
 bool eval_absent(struct eval *q, const struct range *r, const struct mql_expr *e,
-                 struct mql_vec *ret);
+                 const struct mql_vec *series, bool are_absences, struct mql_vec *ret);
 
 // ---- functions ---------------------------------------------------------------------------------
 

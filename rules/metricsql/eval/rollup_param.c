@@ -102,7 +102,7 @@ double rollup_quantile(const struct rollup_window *w)
 static double hoeffding_distance(const struct rollup_window *w)
 {
     double range = rollup_range(w), phi = w->args->a[w->point];
-    if (w->count == 1 || range <= 0 || (phi <= 0 && !(phi >= 1)))
+    if (w->count == 1 || range <= 0 || phi <= 0)
         return 0;
     if (phi >= 1)
         return INFINITY;
@@ -125,30 +125,29 @@ double rollup_quantiles(const struct rollup_window *w)
 {
     if (!w->count)
         return NAN;
+    defer(buf_done) struct buf text = {0};
     size_t count = w->count;
     const double *sorted = mql_sorted(w->scratch, w->values, &count);
-    for (size_t i = 0; i < w->args->phi_count; i++) {
-        struct mql_series *s = rollup_map_at(w->map, w->args->label, w->args->phi_texts[i]);
+    for (size_t i = 0; i < w->args->phis.count; i++) {
+        double phi = w->args->phis.items[i];
+        buf_clear(&text);
+        buf_put_f64_shortest(&text, phi);
+        struct mql_series *s = rollup_map_at(w->map, w->args->label, buf_str(&text));
         if (!s)
             break;
-        s->values[w->point] = mql_quantile_sorted(w->args->phis[i], sorted, count);
+        s->values[w->point] = mql_quantile_sorted(phi, sorted, count);
     }
     return NAN;
 }
 
 double rollup_count_values(const struct rollup_window *w)
 {
-    struct buf text = {0};
-    for (size_t i = 0; i < w->count; i++) {
+    defer(buf_done) struct buf text = {0};
+    for (size_t i = 0; i < w->count && !w->map->failed; i++) {
         buf_clear(&text);
         buf_put_f64_shortest(&text, w->values[i]);
-        struct mql_series *s = rollup_map_at(w->map, w->args->label, buf_str(&text));
-        if (!s)
-            break;
-        double *n = &s->values[w->point];
-        *n = isnan(*n) ? 1 : *n + 1;
+        rollup_map_count(w->map, w->args->label, buf_str(&text), w->point);
     }
-    buf_done(&text);
     return NAN;
 }
 

@@ -3,52 +3,19 @@
 
 // ---- arguments ---------------------------------------------------------------------------------
 
-// f(series, a)
-static bool read_second(struct eval *q, const struct range *r, UNUSED const struct mql_call *c,
-                        const struct mql_vec *args, struct rollup_args *ret)
+bool rollup_read_args(struct eval *q, const struct range *r, const struct mql_vec *args,
+                      size_t count, size_t series_at, bool has_label, struct rollup_args *ret)
 {
-    return arg_scalar(q, r, &args[1], 1, &ret->a);
-}
-
-// f(a, series)
-static bool read_first(struct eval *q, const struct range *r, UNUSED const struct mql_call *c,
-                       const struct mql_vec *args, struct rollup_args *ret)
-{
-    return arg_scalar(q, r, &args[0], 0, &ret->a);
-}
-
-// f(series, a, b)
-static bool read_two(struct eval *q, const struct range *r, UNUSED const struct mql_call *c,
-                     const struct mql_vec *args, struct rollup_args *ret)
-{
-    return arg_scalar(q, r, &args[1], 1, &ret->a) && arg_scalar(q, r, &args[2], 2, &ret->b);
-}
-
-// f("label", series)
-static bool read_label(struct eval *q, const struct range *r, UNUSED const struct mql_call *c,
-                       const struct mql_vec *args, struct rollup_args *ret)
-{
-    return arg_string(q, r, &args[0], 0, &ret->label);
-}
-
-// f("label", phi, …, series)
-static bool read_phis(struct eval *q, const struct range *r, const struct mql_call *c,
-                      const struct mql_vec *args, struct rollup_args *ret)
-{
-    double *phis = arena_array(q->mem, double, c->count);
-    str *texts = arena_array(q->mem, str, c->count);
-    if (!arg_string(q, r, &args[0], 0, &ret->label))
+    if (has_label && !arg_string(q, r, &args[0], 0, &ret->label))
         return false;
-    for (size_t i = 1; i + 1 < c->count; i++) {
-        const double *values;
-        if (!arg_scalar(q, r, &args[i], i, &values))
+    for (size_t i = has_label; i < count; i++) {
+        if (i == series_at)
+            continue;
+        const double **scalar = ret->a ? &ret->b : &ret->a;
+        if (!arg_scalar(q, &args[i], i, scalar))
             return false;
-        phis[i - 1] = values[0];
-        texts[i - 1] = eval_number_text(q, values[0]);
+        vec_push_in(&ret->phis, q->mem, (*scalar)[0]);
     }
-    ret->phis = phis;
-    ret->phi_texts = texts;
-    ret->phi_count = c->count - 2;
     return true;
 }
 
@@ -60,33 +27,30 @@ static bool read_phis(struct eval *q, const struct range *r, const struct mql_ca
 #define COUNTER ROLLUP_COUNTER
 #define IN_AGGR ROLLUP_IN_AGGR
 
-#define F(text, fn, flags)                                                                         \
+#define FA(text, fn, flags, args)                                                                  \
     {                                                                                              \
-        text, fn, flags, NULL, 1, 1, ROLLUP_PLAIN, PREPARE_NOTHING                                 \
+        text, fn, flags, args, args, ROLLUP_PLAIN, PREPARE_NOTHING                                 \
     }
-#define FA(text, fn, flags, read, args)                                                            \
-    {                                                                                              \
-        text, fn, flags, read, args, args, ROLLUP_PLAIN, PREPARE_NOTHING                           \
-    }
+#define F(text, fn, flags) FA(text, fn, flags, 1)
 #define FM(text, flags, prepare)                                                                   \
     {                                                                                              \
-        text, NULL, flags, NULL, 1, 2, ROLLUP_MIN_MAX, prepare                                     \
+        text, NULL, flags, 1, 2, ROLLUP_MIN_MAX, prepare                                           \
     }
 
 // Sorted by name.
 static const struct rollup_func FUNCS[] = {
     F("absent_over_time", rollup_absent, ROLLUP_ABSENT | IN_AGGR),
-    {"aggr_over_time", NULL, 0, NULL, 2, 2, ROLLUP_LIST, PREPARE_NOTHING},
+    {"aggr_over_time", NULL, 0, 2, 2, ROLLUP_LIST, PREPARE_NOTHING},
     F("ascent_over_time", rollup_ascent, BEFORE | IN_AGGR),
     F("avg_over_time", rollup_avg, NAME | IN_AGGR),
     F("changes", rollup_changes, BEFORE | IN_AGGR),
     F("changes_prometheus", rollup_changes_prometheus, 0),
-    FA("count_eq_over_time", rollup_count_eq, 0, read_second, 2),
-    FA("count_gt_over_time", rollup_count_gt, 0, read_second, 2),
-    FA("count_le_over_time", rollup_count_le, 0, read_second, 2),
-    FA("count_ne_over_time", rollup_count_ne, 0, read_second, 2),
+    FA("count_eq_over_time", rollup_count_eq, 0, 2),
+    FA("count_gt_over_time", rollup_count_gt, 0, 2),
+    FA("count_le_over_time", rollup_count_le, 0, 2),
+    FA("count_ne_over_time", rollup_count_ne, 0, 2),
     F("count_over_time", rollup_count, IN_AGGR),
-    FA("count_values_over_time", rollup_count_values, ROLLUP_MAP, read_label, 2),
+    FA("count_values_over_time", rollup_count_values, ROLLUP_MAP, 2),
     F("decreases_over_time", rollup_resets, BEFORE | IN_AGGR),
     F("default_rollup", rollup_last, BEFORE | WIDENS | NAME | ROLLUP_STALE | IN_AGGR),
     F("delta", rollup_delta, BEFORE | IN_AGGR),
@@ -95,14 +59,14 @@ static const struct rollup_func FUNCS[] = {
     F("deriv_fast", rollup_deriv_fast, BEFORE | WIDENS | IN_AGGR),
     F("descent_over_time", rollup_descent, BEFORE | IN_AGGR),
     F("distinct_over_time", rollup_distinct, IN_AGGR),
-    FA("double_exponential_smoothing", rollup_holt_winters, 0, read_two, 3),
-    FA("duration_over_time", rollup_duration, 0, read_second, 2),
+    FA("double_exponential_smoothing", rollup_holt_winters, 0, 3),
+    FA("duration_over_time", rollup_duration, 0, 2),
     F("first_over_time", rollup_first, NAME | IN_AGGR),
     F("geomean_over_time", rollup_geomean, NAME | IN_AGGR),
     F("histogram_over_time", rollup_histogram, ROLLUP_MAP),
-    FA("hoeffding_bound_lower", rollup_hoeffding_lower, NAME, read_first, 2),
-    FA("hoeffding_bound_upper", rollup_hoeffding_upper, NAME, read_first, 2),
-    FA("holt_winters", rollup_holt_winters, NAME, read_two, 3),
+    FA("hoeffding_bound_lower", rollup_hoeffding_lower, NAME, 2),
+    FA("hoeffding_bound_upper", rollup_hoeffding_upper, NAME, 2),
+    FA("holt_winters", rollup_holt_winters, NAME, 3),
     F("idelta", rollup_idelta, BEFORE | IN_AGGR),
     F("ideriv", rollup_ideriv, BEFORE | WIDENS | IN_AGGR),
     F("increase", rollup_delta, BEFORE | COUNTER | IN_AGGR),
@@ -120,35 +84,35 @@ static const struct rollup_func FUNCS[] = {
     F("min_over_time", rollup_min, NAME | IN_AGGR),
     F("mode_over_time", rollup_mode, NAME | IN_AGGR),
     F("outlier_iqr_over_time", rollup_outlier_iqr, 0),
-    FA("predict_linear", rollup_predict_linear, NAME, read_second, 2),
+    FA("predict_linear", rollup_predict_linear, NAME, 2),
     F("present_over_time", rollup_present, IN_AGGR),
-    FA("quantile_over_time", rollup_quantile, NAME, read_first, 2),
-    {"quantiles_over_time", rollup_quantiles, ROLLUP_MAP | NAME, read_phis, 3, ARGS_ANY,
-     ROLLUP_PLAIN, PREPARE_NOTHING},
+    FA("quantile_over_time", rollup_quantile, NAME, 2),
+    {"quantiles_over_time", rollup_quantiles, ROLLUP_MAP | NAME, 3, ARGS_ANY, ROLLUP_PLAIN,
+     PREPARE_NOTHING},
     F("range_over_time", rollup_range, IN_AGGR),
     F("rate", rollup_deriv_fast, BEFORE | WIDENS | COUNTER | IN_AGGR),
     F("rate_over_sum", rollup_rate_over_sum, WIDENS | IN_AGGR),
     F("rate_prometheus", rollup_deriv_fast_prometheus, COUNTER),
     F("resets", rollup_resets, BEFORE | IN_AGGR),
     FM("rollup", BEFORE | WIDENS | NAME, PREPARE_NOTHING),
-    {"rollup_candlestick", NULL, BEFORE | WIDENS | NAME | ROLLUP_CANDLESTICK, NULL, 1, 2,
-     ROLLUP_OHLC, PREPARE_NOTHING},
+    {"rollup_candlestick", NULL, BEFORE | WIDENS | NAME | ROLLUP_CANDLESTICK, 1, 2, ROLLUP_OHLC,
+     PREPARE_NOTHING},
     FM("rollup_delta", BEFORE, PREPARE_DELTA),
     FM("rollup_deriv", BEFORE | WIDENS, PREPARE_DERIV),
     FM("rollup_increase", BEFORE | COUNTER, PREPARE_DELTA),
     FM("rollup_rate", BEFORE | WIDENS | COUNTER, PREPARE_DERIV),
     FM("rollup_scrape_interval", BEFORE | WIDENS, PREPARE_INTERVALS),
     F("scrape_interval", rollup_scrape_interval, BEFORE | WIDENS | IN_AGGR),
-    FA("share_eq_over_time", rollup_share_eq, 0, read_second, 2),
-    FA("share_gt_over_time", rollup_share_gt, 0, read_second, 2),
-    FA("share_le_over_time", rollup_share_le, 0, read_second, 2),
+    FA("share_eq_over_time", rollup_share_eq, 0, 2),
+    FA("share_gt_over_time", rollup_share_gt, 0, 2),
+    FA("share_le_over_time", rollup_share_le, 0, 2),
     F("stale_samples_over_time", rollup_stale_samples, ROLLUP_STALE | IN_AGGR),
     F("stddev_over_time", rollup_stddev, IN_AGGR),
     F("stdvar_over_time", rollup_stdvar, IN_AGGR),
     F("sum2_over_time", rollup_sum2, IN_AGGR),
-    FA("sum_eq_over_time", rollup_sum_eq, 0, read_second, 2),
-    FA("sum_gt_over_time", rollup_sum_gt, 0, read_second, 2),
-    FA("sum_le_over_time", rollup_sum_le, 0, read_second, 2),
+    FA("sum_eq_over_time", rollup_sum_eq, 0, 2),
+    FA("sum_gt_over_time", rollup_sum_gt, 0, 2),
+    FA("sum_le_over_time", rollup_sum_le, 0, 2),
     F("sum_over_time", rollup_sum, IN_AGGR),
     F("tfirst_over_time", rollup_tfirst, IN_AGGR),
     F("timestamp", rollup_tlast, WIDENS | IN_AGGR),
@@ -166,11 +130,7 @@ static const struct rollup_func FUNCS[] = {
 
 const struct rollup_func *rollup_func_find(str name)
 {
-    for (size_t i = 0; i < ARRAY_LEN(FUNCS); i++) {
-        if (str_eq_nocase(str_c(FUNCS[i].name), name))
-            return &FUNCS[i];
-    }
-    return NULL;
+    return EVAL_FIND(name, FUNCS);
 }
 
 const struct rollup_func *rollup_func_as_prometheus(const struct rollup_func *f)
@@ -186,11 +146,8 @@ const struct rollup_func *rollup_func_find_in_aggr(str name)
     static const struct rollup_func IQR = F("iqr_over_time", rollup_outlier_iqr, IN_AGGR);
     if (str_eq(name, str_c(IQR.name)))
         return &IQR;
-    for (size_t i = 0; i < ARRAY_LEN(FUNCS); i++) {
-        if (FUNCS[i].flags & IN_AGGR && str_eq(str_c(FUNCS[i].name), name))
-            return &FUNCS[i];
-    }
-    return NULL;
+    const struct rollup_func *f = rollup_func_find(name);
+    return f && f->flags & IN_AGGR ? f : NULL;
 }
 
 // ---- plans -------------------------------------------------------------------------------------

@@ -97,7 +97,7 @@ double rollup_stale_samples(const struct rollup_window *w)
 
 double rollup_stdvar(const struct rollup_window *w)
 {
-    return w->count ? mql_stdvar(w->values, w->count) : NAN;
+    return mql_stdvar(w->values, w->count);
 }
 
 double rollup_stddev(const struct rollup_window *w)
@@ -138,19 +138,11 @@ double rollup_range(const struct rollup_window *w)
     return rollup_max(w) - rollup_min(w);
 }
 
-// An outlier is this many interquartile ranges beyond a quartile (Tukey's fences).
-#define IQR_FENCE 1.5
-
 double rollup_outlier_iqr(const struct rollup_window *w)
 {
-    if (w->count < 2)
-        return NAN;
-    size_t count = w->count;
-    const double *sorted = mql_sorted(w->scratch, w->values, &count);
-    double lower = mql_quantile_sorted(0.25, sorted, count);
-    double upper = mql_quantile_sorted(0.75, sorted, count);
-    double fence = IQR_FENCE * (upper - lower), v = rollup_last(w);
-    return v > upper + fence || v < lower - fence ? v : NAN;
+    struct mql_fence fence = mql_iqr_fence(w->scratch, w->values, w->count);
+    double v = rollup_last(w);
+    return v > fence.upper || v < fence.lower ? v : NAN;
 }
 
 double rollup_zscore(const struct rollup_window *w)

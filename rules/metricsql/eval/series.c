@@ -38,6 +38,29 @@ bool mql_series_is_empty(const struct mql_series *s, size_t points)
     return true;
 }
 
+void mql_series_fill(struct mql_series *s, size_t points, double v)
+{
+    for (size_t i = 0; i < points; i++)
+        s->values[i] = v;
+}
+
+// The most points at which two series may both have a value and still be merged.
+#define OVERLAP_MAX 2
+
+bool mql_series_merge(struct mql_series *to, const struct mql_series *from, size_t points)
+{
+    size_t overlaps = 0;
+    for (size_t i = 0; i < points; i++)
+        overlaps += !isnan(from->values[i]) && !isnan(to->values[i]);
+    if (overlaps > OVERLAP_MAX || points <= OVERLAP_MAX)
+        return false;
+    for (size_t i = 0; i < points; i++) {
+        if (!isnan(from->values[i]))
+            to->values[i] = from->values[i];
+    }
+    return true;
+}
+
 void mql_vec_remove_empty(struct mql_vec *v, size_t points)
 {
     size_t kept = 0;
@@ -87,31 +110,12 @@ str mql_series_get(const struct mql_series *s, str label)
     return has_at(s, at, label) ? s->labels[at].value : S("");
 }
 
-static void remove_at(struct mql_series *s, size_t at)
-{
-    memmove(&s->labels[at], &s->labels[at + 1], (s->label_count - at - 1) * sizeof(*s->labels));
-    s->label_count--;
-}
-
-void mql_series_remove(struct mql_series *s, str label)
-{
-    if (is_name(label)) {
-        s->name = S("");
-        return;
-    }
-    size_t at = find(s, label);
-    if (has_at(s, at, label))
-        remove_at(s, at);
-}
-
 void mql_series_set(struct mql_series *s, struct arena *mem, str label, str value)
 {
-    if (is_name(label)) {
+    if (is_name(label))
         s->name = value;
-        return;
-    }
-    if (value.n == 0)
-        mql_series_remove(s, label);
+    else if (value.n == 0)
+        mql_series_drop(s, &label, 1);
     else
         mql_series_put(s, mem, label, value);
 }
@@ -150,14 +154,14 @@ void mql_series_drop(struct mql_series *s, const str *names, size_t count)
     filter(s, names, count, false);
 }
 
-void mql_series_set_labels(struct mql_series *s, struct arena *mem, const struct label *labels,
-                           size_t count)
+struct mql_series mql_series_named_like(const struct mql_series *s, struct arena *mem)
 {
-    s->labels = arena_array(mem, struct label, count + 1);
-    s->label_cap = count + 1;
-    s->label_count = count;
-    if (count)
-        memcpy(s->labels, labels, count * sizeof(*labels));
+    struct mql_series copy = {
+        .name = s->name, .label_count = s->label_count, .label_cap = s->label_count + 1};
+    copy.labels = arena_array(mem, struct label, copy.label_cap);
+    if (s->label_count)
+        memcpy(copy.labels, s->labels, s->label_count * sizeof(*s->labels));
+    return copy;
 }
 
 int mql_series_cmp(const struct mql_series *a, const struct mql_series *b)
@@ -280,4 +284,9 @@ struct mql_group *mql_groups_get(struct mql_groups *g, str key)
     group->key = key;
     map_insert(&g->map, hash_seeded(GROUPS_HASH_SEED, key), group);
     return group;
+}
+
+void mql_groups_add(struct mql_groups *g, str key, struct mql_series *s)
+{
+    mql_vec_add(&mql_groups_get(g, key)->series, g->mem, s);
 }

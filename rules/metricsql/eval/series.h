@@ -13,6 +13,7 @@ struct mql_series {
     struct label *labels; // sorted by name, without __name__; only mql_series_put adds empty values
     size_t label_count, label_cap;
     double *values;
+    double rank; // a function's key for sorting, such as the value for topk, or a bucket's end
 };
 
 struct mql_vec {
@@ -26,6 +27,10 @@ void mql_vec_reverse(struct mql_vec *v);
 // Drops the series that have no value at any point.
 void mql_vec_remove_empty(struct mql_vec *v, size_t points);
 bool mql_series_is_empty(const struct mql_series *s, size_t points);
+void mql_series_fill(struct mql_series *s, size_t points, double v);
+// Fills the gaps of `to` from `from`, if the two series hardly overlap in time. Otherwise returns
+// false.
+bool mql_series_merge(struct mql_series *to, const struct mql_series *from, size_t points);
 
 // Returns whether v is a single series without a name or labels.
 bool mql_vec_is_scalar(const struct mql_vec *v);
@@ -37,11 +42,10 @@ void mql_series_set(struct mql_series *s, struct arena *mem, str label,
                     str value); // an empty value removes the label
 // Like mql_series_set, but an empty value is stored instead of removing the label.
 void mql_series_put(struct mql_series *s, struct arena *mem, str label, str value);
-void mql_series_remove(struct mql_series *s, str label);
 void mql_series_keep_only(struct mql_series *s, const str *names, size_t count);
 void mql_series_drop(struct mql_series *s, const str *names, size_t count);
-void mql_series_set_labels(struct mql_series *s, struct arena *mem, const struct label *labels,
-                           size_t count); // copies the array
+// Returns a series with the name of s, a copy of its label array, and no values.
+struct mql_series mql_series_named_like(const struct mql_series *s, struct arena *mem);
 
 // Compares by name, then label by label.
 int mql_series_cmp(const struct mql_series *a, const struct mql_series *b);
@@ -72,3 +76,5 @@ struct mql_groups {
 void mql_groups_done(struct mql_groups *g);
 struct mql_group *mql_groups_find(const struct mql_groups *g, str key); // NULL if there is none
 struct mql_group *mql_groups_get(struct mql_groups *g, str key); // creates the group if needed
+// Adds s to the group with this key.
+void mql_groups_add(struct mql_groups *g, str key, struct mql_series *s);

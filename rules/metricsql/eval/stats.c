@@ -3,23 +3,6 @@
 
 #include <math.h>
 
-#include "base/core/alloc.h"
-
-double *mql_scratch_get(struct mql_scratch *s, size_t count)
-{
-    if (count > s->cap) {
-        s->cap = MAX(count, s->cap * 2);
-        s->p = mem_resize(s->p, s->cap, sizeof(*s->p));
-    }
-    return s->p;
-}
-
-void mql_scratch_done(struct mql_scratch *s)
-{
-    mem_free(s->p);
-    *s = (struct mql_scratch){0};
-}
-
 static int cmp_numbers(const void *a, const void *b)
 {
     double x = *(const double *)a, y = *(const double *)b;
@@ -32,16 +15,22 @@ void mql_sort_numbers(double *values, size_t count)
         qsort(values, count, sizeof(*values), cmp_numbers);
 }
 
-double *mql_sorted(struct mql_scratch *s, const double *values, size_t *count)
+double *mql_without_gaps(struct mql_scratch *s, const double *values, size_t *count)
 {
-    double *copy = mql_scratch_get(s, *count + 1);
+    vec_reserve(s, *count + 1);
     size_t kept = 0;
     for (size_t i = 0; i < *count; i++) {
         if (!isnan(values[i]))
-            copy[kept++] = values[i];
+            s->items[kept++] = values[i];
     }
-    mql_sort_numbers(copy, kept);
     *count = kept;
+    return s->items;
+}
+
+double *mql_sorted(struct mql_scratch *s, const double *values, size_t *count)
+{
+    double *copy = mql_without_gaps(s, values, count);
+    mql_sort_numbers(copy, *count);
     return copy;
 }
 
@@ -68,16 +57,22 @@ double mql_quantile(struct mql_scratch *s, double phi, const double *values, siz
 
 double mql_mad(struct mql_scratch *s, const double *values, size_t count)
 {
-    double median = mql_quantile(s, 0.5, values, count);
-    double *distances = mql_scratch_get(s, count + 1);
-    size_t kept = 0;
-    for (size_t i = 0; i < count; i++) {
-        double distance = fabs(values[i] - median);
-        if (!isnan(distance))
-            distances[kept++] = distance;
-    }
-    mql_sort_numbers(distances, kept);
-    return mql_quantile_sorted(0.5, distances, kept);
+    double *copy = mql_sorted(s, values, &count), median = mql_quantile_sorted(0.5, copy, count);
+    for (size_t i = 0; i < count; i++)
+        copy[i] = fabs(copy[i] - median);
+    return mql_quantile(s, 0.5, copy, count); // The buffer has room, so it does not move.
+}
+
+// An outlier is this many interquartile ranges beyond a quartile (Tukey's fences).
+#define IQR_FENCE 1.5
+
+struct mql_fence mql_iqr_fence(struct mql_scratch *s, const double *values, size_t count)
+{
+    const double *sorted = mql_sorted(s, values, &count);
+    double lower = mql_quantile_sorted(0.25, sorted, count);
+    double upper = mql_quantile_sorted(0.75, sorted, count);
+    double width = IQR_FENCE * (upper - lower);
+    return (struct mql_fence){lower - width, upper + width};
 }
 
 // Uses Welford's method in the order of the values, to match upstream's rounding.

@@ -3,19 +3,16 @@
 //
 // NaN stands for "no value"; functions skip it unless they say otherwise.
 #pragma once
-#include "base/core/defs.h"
+#include "base/core/vec.h"
 
 // A reusable buffer for sorting copies of numbers. A zeroed one is ready for use.
 struct mql_scratch {
-    double *p; // heap
-    size_t cap;
+    VEC_MEMBERS(double); // on the heap
 };
 
-double *mql_scratch_get(struct mql_scratch *s, size_t count); // valid until the next call
-void mql_scratch_done(struct mql_scratch *s);
-
 void mql_sort_numbers(double *values, size_t count); // ascending; the values must not be NaN
-// Returns a sorted copy without NaNs, in the scratch buffer, and updates *count.
+// These return a copy without NaNs, in the scratch buffer, and update *count.
+double *mql_without_gaps(struct mql_scratch *s, const double *values, size_t *count);
 double *mql_sorted(struct mql_scratch *s, const double *values, size_t *count);
 
 // Interpolates linearly between neighbors. Returns -Inf for phi < 0, +Inf for phi > 1, and NaN if
@@ -24,6 +21,11 @@ double mql_quantile_sorted(double phi, const double *sorted, size_t count);
 double mql_quantile(struct mql_scratch *s, double phi, const double *values, size_t count);
 // Returns the median absolute deviation.
 double mql_mad(struct mql_scratch *s, const double *values, size_t count);
+
+struct mql_fence { // A value below `lower` or above `upper` is an outlier.
+    double lower, upper;
+};
+struct mql_fence mql_iqr_fence(struct mql_scratch *s, const double *values, size_t count);
 
 // Returns the population variance. A single value gives 0, even if it is NaN.
 double mql_stdvar(const double *values, size_t count);

@@ -5,18 +5,13 @@
 #include "rules/metricsql/eval/histogram.h"
 #include "rules/metricsql/eval/transform.h"
 
-struct histograms {
-    struct histogram *items;
-    size_t count;
-};
-
 // Groups an argument's series into histograms. If `merges`, buckets with the same le are added up.
 static bool read_histograms(struct transform *t, const struct mql_vec *arg, bool merges,
                             struct histograms *ret)
 {
     struct mql_vec buckets = {0};
     if (!histogram_to_le(t->q, t->range->points, arg, &buckets) ||
-        !histogram_group(t->q, &buckets, true, &ret->items, &ret->count))
+        !histogram_group(t->q, &buckets, true, ret))
         return false;
     for (size_t i = 0; merges && i < ret->count; i++)
         histogram_merge_same(&ret->items[i], t->range->points);
@@ -78,23 +73,11 @@ static bool estimate_all(struct transform *t, const struct mql_vec *buckets, est
     return true;
 }
 
-static bool estimate_with_label(struct transform *t, estimate_fn *fn, struct mql_vec *ret)
+// Implements histogram_quantile and, if t->func->flag is set, histogram_share.
+bool transform_histogram_estimate(struct transform *t, struct mql_vec *ret)
 {
-    const double *x;
-    str label = S("");
-    if (!transform_scalar(t, 0, &x) || (t->count > 2 && !transform_string(t, 2, &label)))
-        return false;
-    return estimate_all(t, &t->args[1], fn, x, label, ret);
-}
-
-bool transform_histogram_quantile(struct transform *t, struct mql_vec *ret)
-{
-    return estimate_with_label(t, histogram_quantile, ret);
-}
-
-bool transform_histogram_share(struct transform *t, struct mql_vec *ret)
-{
-    return estimate_with_label(t, histogram_share, ret);
+    return estimate_all(t, &t->args[1], t->func->flag ? histogram_share : histogram_quantile,
+                        t->scalars[0], t->count > 2 ? t->strings[2] : S(""), ret);
 }
 
 static bool copy_all(struct transform *t, const struct mql_vec *v, struct mql_vec *ret)
@@ -110,17 +93,15 @@ static bool copy_all(struct transform *t, const struct mql_vec *v, struct mql_ve
 
 bool transform_histogram_quantiles(struct transform *t, struct mql_vec *ret)
 {
-    str label;
-    if (!transform_string(t, 0, &label))
-        return false;
     for (size_t i = 1; i + 1 < t->count; i++) {
         const double *phi;
         struct mql_vec buckets = {0}, made = {0};
-        if (!transform_scalar(t, i, &phi) || !copy_all(t, &t->args[t->count - 1], &buckets) ||
+        if (!arg_scalar(t->q, &t->args[i], i, &phi) ||
+            !copy_all(t, &t->args[t->count - 1], &buckets) ||
             !estimate_all(t, &buckets, histogram_quantile, phi, S(""), &made))
             return false;
         for (size_t j = 0; j < made.count; j++)
-            mql_series_set(made.items[j], t->q->mem, label, eval_number_text(t->q, phi[0]));
+            mql_series_set(made.items[j], t->q->mem, t->strings[0], eval_number_text(t->q, phi[0]));
         mql_vec_add_all(ret, t->q->mem, &made);
     }
     return true;
@@ -128,10 +109,8 @@ bool transform_histogram_quantiles(struct transform *t, struct mql_vec *ret)
 
 bool transform_histogram_fraction(struct transform *t, struct mql_vec *ret)
 {
-    const double *lower, *upper;
+    const double *lower = t->scalars[0], *upper = t->scalars[1];
     struct histograms all;
-    if (!transform_scalar(t, 0, &lower) || !transform_scalar(t, 1, &upper))
-        return false;
     if (lower[0] >= upper[0])
         return err_set(t->q->err, ERR_INVALID,
                        "lower le cannot be greater than upper le; they are %f and %f", lower[0],
@@ -247,16 +226,14 @@ static void limit_buckets(struct histogram *h, size_t limit, size_t points)
 
 bool transform_buckets_limit(struct transform *t, struct mql_vec *ret)
 {
-    int64_t limit;
+    int64_t limit = mql_to_int(t->scalars[0][0]);
     struct histograms all;
     struct mql_vec buckets = {0};
-    if (!arg_int(t->q, &t->args[0], 0, &limit))
-        return false;
     if (limit <= 0)
         return err_set(t->q->err, ERR_INVALID, "limit must be greater than 0; got %lld",
                        (long long)limit);
     if (!histogram_to_le(t->q, t->range->points, &t->args[1], &buckets) ||
-        !histogram_group(t->q, &buckets, false, &all.items, &all.count))
+        !histogram_group(t->q, &buckets, false, &all))
         return false;
     for (size_t i = 0; i < all.count; i++) {
         struct histogram *h = &all.items[i];

@@ -5,171 +5,89 @@
 #include "base/text/regex/regex.h"
 #include "rules/metricsql/eval/transform.h"
 
-// ---- string arguments ---------------------------------------------------------------------------
-
-// Reads the arguments from index `from` on, which must all be strings.
-static bool read_strings(struct transform *t, size_t from, str **ret, size_t *ret_count)
-{
-    *ret = arena_array(t->q->mem, str, t->count + 1);
-    *ret_count = 0;
-    for (size_t i = from; i < t->count; i++) {
-        if (!transform_string(t, i, &(*ret)[(*ret_count)++]))
-            return false;
-    }
-    return true;
-}
-
-// Reads string arguments that come in pairs.
-static bool read_pairs(struct transform *t, size_t from, str **ret, size_t *ret_count)
-{
-    if ((t->count - from) % 2 != 0)
-        return err_set(t->q->err, ERR_INVALID, "the number of string args must be even; got %zu",
-                       t->count - from);
-    return read_strings(t, from, ret, ret_count);
-}
-
 // ---- setting and removing ----------------------------------------------------------------------
 
-bool transform_label_set(struct transform *t, struct mql_vec *ret)
+void each_label_set(struct transform *t, struct mql_series *s)
 {
-    str *pairs = NULL;
-    size_t count = 0;
-    if (!read_pairs(t, 1, &pairs, &count))
-        return false;
-    for (size_t i = 0; i < t->args[0].count; i++) {
-        for (size_t j = 0; j < count; j += 2)
-            mql_series_set(t->args[0].items[i], t->q->mem, pairs[j], pairs[j + 1]);
-    }
-    return transform_add_arg(t, 0, ret);
+    for (size_t i = 1; i < t->count; i += 2)
+        mql_series_set(s, t->q->mem, t->strings[i], t->strings[i + 1]);
 }
 
-typedef void edit_fn(struct mql_series *s, const str *names, size_t count);
-
-static bool edit_each(struct transform *t, edit_fn *edit, struct mql_vec *ret)
+void each_label_del(struct transform *t, struct mql_series *s)
 {
-    str *names = NULL;
-    size_t count = 0;
-    if (!read_strings(t, 1, &names, &count))
-        return false;
-    for (size_t i = 0; i < t->args[0].count; i++)
-        edit(t->args[0].items[i], names, count);
-    return transform_add_arg(t, 0, ret);
+    mql_series_drop(s, t->strings + 1, t->count - 1);
 }
 
-bool transform_label_del(struct transform *t, struct mql_vec *ret)
+void each_label_keep(struct transform *t, struct mql_series *s)
 {
-    return edit_each(t, mql_series_drop, ret);
-}
-
-bool transform_label_keep(struct transform *t, struct mql_vec *ret)
-{
-    return edit_each(t, mql_series_keep_only, ret);
+    mql_series_keep_only(s, t->strings + 1, t->count - 1);
 }
 
 // Implements label_copy and, if t->func->flag is set, label_move, which also removes the source
 // label. A missing source leaves the target unchanged.
-bool transform_label_copy(struct transform *t, struct mql_vec *ret)
+void each_label_copy(struct transform *t, struct mql_series *s)
 {
-    str *pairs = NULL;
-    size_t count = 0;
-    if (!read_pairs(t, 1, &pairs, &count))
-        return false;
-    for (size_t i = 0; i < t->args[0].count; i++) {
-        struct mql_series *s = t->args[0].items[i];
-        for (size_t j = 0; j < count; j += 2) {
-            str value = mql_series_get(s, pairs[j]);
-            if (!value.n)
-                continue;
-            mql_series_set(s, t->q->mem, pairs[j + 1], value);
-            if (t->func->flag && !str_eq(pairs[j], pairs[j + 1]))
-                mql_series_remove(s, pairs[j]);
-        }
+    for (size_t i = 1; i < t->count; i += 2) {
+        str from = t->strings[i], to = t->strings[i + 1], value = mql_series_get(s, from);
+        if (!value.n)
+            continue;
+        mql_series_set(s, t->q->mem, to, value);
+        if (t->func->flag && !str_eq(from, to))
+            mql_series_drop(s, &from, 1);
     }
-    return transform_add_arg(t, 0, ret);
 }
 
-bool transform_label_map(struct transform *t, struct mql_vec *ret)
+void each_label_map(struct transform *t, struct mql_series *s)
 {
-    str label, *pairs = NULL;
-    size_t count = 0;
-    if (!transform_string(t, 1, &label) || !read_pairs(t, 2, &pairs, &count))
-        return false;
-    for (size_t i = 0; i < t->args[0].count; i++) {
-        struct mql_series *s = t->args[0].items[i];
-        str value = mql_series_get(s, label), mapped = value;
-        for (size_t j = 0; j < count; j += 2) {
-            if (str_eq(pairs[j], value))
-                mapped = pairs[j + 1]; // if several pairs match, the last one wins
-        }
-        mql_series_set(s, t->q->mem, label, mapped);
+    str label = t->strings[1], value = mql_series_get(s, label), mapped = value;
+    for (size_t i = 2; i < t->count; i += 2) {
+        if (str_eq(t->strings[i], value))
+            mapped = t->strings[i + 1]; // if several pairs match, the last one wins
     }
-    return transform_add_arg(t, 0, ret);
+    mql_series_set(s, t->q->mem, label, mapped);
 }
 
-bool transform_label_join(struct transform *t, struct mql_vec *ret)
+// label_join(series, target, separator, sources…)
+void each_label_join(struct transform *t, struct mql_series *s)
 {
-    str *texts = NULL; // target, separator, sources …
-    size_t count = 0;
-    if (!read_strings(t, 1, &texts, &count))
-        return false;
-    for (size_t i = 0; i < t->args[0].count; i++) {
-        struct buf joined = {.mem = t->q->mem, .max = MQL_STRING_BYTES_MAX};
-        for (size_t j = 2; j < count; j++) {
-            if (j > 2)
-                buf_put(&joined, texts[1]);
-            buf_put(&joined, mql_series_get(t->args[0].items[i], texts[j]));
-        }
-        mql_series_set(t->args[0].items[i], t->q->mem, texts[0], buf_str(&joined));
-        if (!eval_has_room(t->q, 0))
-            return false;
+    struct buf joined = {.mem = t->q->mem, .max = MQL_STRING_BYTES_MAX};
+    for (size_t i = 3; i < t->count; i++) {
+        if (i > 3)
+            buf_put(&joined, t->strings[2]);
+        buf_put(&joined, mql_series_get(s, t->strings[i]));
     }
-    return transform_add_arg(t, 0, ret);
+    mql_series_set(s, t->q->mem, t->strings[1], buf_str(&joined));
 }
 
-bool transform_label_case(struct transform *t, struct mql_vec *ret)
+void each_label_case(struct transform *t, struct mql_series *s)
 {
-    str *names = NULL;
-    size_t count = 0;
-    if (!read_strings(t, 1, &names, &count))
-        return false;
-    for (size_t i = 0; i < t->args[0].count; i++) {
-        struct mql_series *s = t->args[0].items[i];
-        for (size_t j = 0; j < count; j++) {
-            struct buf b = {.mem = t->q->mem};
-            if (t->func->flag)
-                buf_put_upper_unicode(&b, mql_series_get(s, names[j]));
-            else
-                buf_put_lower_unicode(&b, mql_series_get(s, names[j]));
-            mql_series_set(s, t->q->mem, names[j], buf_str(&b));
-        }
+    for (size_t i = 1; i < t->count; i++) {
+        struct buf b = {.mem = t->q->mem};
+        if (t->func->flag)
+            buf_put_upper_unicode(&b, mql_series_get(s, t->strings[i]));
+        else
+            buf_put_lower_unicode(&b, mql_series_get(s, t->strings[i]));
+        mql_series_set(s, t->q->mem, t->strings[i], buf_str(&b));
     }
-    return transform_add_arg(t, 0, ret);
 }
 
 // Selects parts of a Graphite name by index: a.b.c with 2, 0 becomes c.a.
-bool transform_label_graphite_group(struct transform *t, struct mql_vec *ret)
+void each_label_graphite_group(struct transform *t, struct mql_series *s)
 {
-    int64_t *numbers = arena_array(t->q->mem, int64_t, t->count);
+    struct buf name = {.mem = t->q->mem};
     for (size_t i = 1; i < t->count; i++) {
-        if (!arg_int(t->q, &t->args[i], i, &numbers[i]))
-            return false;
-    }
-    for (size_t i = 0; i < t->args[0].count; i++) {
-        struct buf name = {.mem = t->q->mem};
-        for (size_t j = 1; j < t->count; j++) {
-            str part, rest = t->args[0].items[i]->name;
-            bool has_more = true;
-            if (j > 1)
-                buf_put_c(&name, '.');
-            for (int64_t n = 0; has_more && n <= numbers[j]; n++) {
-                has_more = str_cut(rest, '.', &part, &rest);
-                if (n == numbers[j])
-                    buf_put(&name, part);
-            }
+        int64_t wanted = mql_to_int(t->scalars[i][0]);
+        str part, rest = s->name;
+        bool has_more = true;
+        if (i > 1)
+            buf_put_c(&name, '.');
+        for (int64_t n = 0; has_more && n <= wanted; n++) {
+            has_more = str_cut(rest, '.', &part, &rest);
+            if (n == wanted)
+                buf_put(&name, part);
         }
-        t->args[0].items[i]->name = buf_str(&name);
     }
-    return transform_add_arg(t, 0, ret);
+    s->name = buf_str(&name);
 }
 
 static bool all_have(const struct mql_vec *v, str label, str value)
@@ -215,10 +133,11 @@ static const struct regex *compile(struct transform *t, str pattern, enum regex_
 // Replaces regex matches in the label `from`, and stores the result in the label `to`. Each byte of
 // a label value or a replacement that is read counts against the limit on samples. The memory limit
 // would not bound this work, because a long replacement can expand to nothing.
-static bool replace(struct transform *t, str from, const struct regex *r, enum regex_anchor anchor,
-                    str to, str replacement, struct mql_vec *ret)
+static bool replace(struct transform *t, str from, str pattern, enum regex_anchor anchor, str to,
+                    str replacement, struct mql_vec *ret)
 {
-    for (size_t i = 0; i < t->args[0].count; i++) {
+    const struct regex *r = compile(t, pattern, anchor);
+    for (size_t i = 0; r && i < t->args[0].count; i++) {
         struct mql_series *s = t->args[0].items[i];
         str value = mql_series_get(s, from);
         if (!eval_spend(t->q, value.n))
@@ -234,35 +153,26 @@ static bool replace(struct transform *t, str from, const struct regex *r, enum r
         if (!eval_has_room(t->q, 0))
             return false;
     }
-    return transform_add_arg(t, 0, ret);
+    return r && transform_add_arg(t, 0, ret);
 }
 
+// label_replace(series, target, replacement, source, pattern)
 bool transform_label_replace(struct transform *t, struct mql_vec *ret)
 {
-    str to, replacement, from, pattern;
-    if (!transform_string(t, 1, &to) || !transform_string(t, 2, &replacement) ||
-        !transform_string(t, 3, &from) || !transform_string(t, 4, &pattern))
-        return false;
-    const struct regex *r = compile(t, pattern, REGEX_WHOLE);
-    return r && replace(t, from, r, REGEX_WHOLE, to, replacement, ret);
+    return replace(t, t->strings[3], t->strings[4], REGEX_WHOLE, t->strings[1], t->strings[2], ret);
 }
 
+// label_transform(series, label, pattern, replacement)
 bool transform_label_transform(struct transform *t, struct mql_vec *ret)
 {
-    str label, pattern, replacement;
-    if (!transform_string(t, 1, &label) || !transform_string(t, 2, &pattern) ||
-        !transform_string(t, 3, &replacement))
-        return false;
-    const struct regex *r = compile(t, pattern, REGEX_SEARCH);
-    return r && replace(t, label, r, REGEX_SEARCH, label, replacement, ret);
+    str label = t->strings[1];
+    return replace(t, label, t->strings[2], REGEX_SEARCH, label, t->strings[3], ret);
 }
 
 bool transform_label_match(struct transform *t, struct mql_vec *ret)
 {
-    str label, pattern;
-    if (!transform_string(t, 1, &label) || !transform_string(t, 2, &pattern))
-        return false;
-    const struct regex *r = compile(t, pattern, REGEX_WHOLE);
+    str label = t->strings[1];
+    const struct regex *r = compile(t, t->strings[2], REGEX_WHOLE);
     for (size_t i = 0; r && i < t->args[0].count; i++) {
         struct mql_series *s = t->args[0].items[i];
         str value = mql_series_get(s, label);
@@ -278,10 +188,8 @@ bool transform_label_match(struct transform *t, struct mql_vec *ret)
 
 bool transform_labels_equal(struct transform *t, struct mql_vec *ret)
 {
-    str *names = NULL;
-    size_t count = 0;
-    if (!read_strings(t, 1, &names, &count))
-        return false;
+    const str *names = t->strings + 1;
+    size_t count = t->count - 1;
     for (size_t i = 0; i < t->args[0].count; i++) {
         struct mql_series *s = t->args[0].items[i];
         size_t same = 0;
@@ -294,19 +202,12 @@ bool transform_labels_equal(struct transform *t, struct mql_vec *ret)
 }
 
 // Replaces each value of a series with the number in its label. Gaps stay gaps.
-bool transform_label_value(struct transform *t, struct mql_vec *ret)
+void each_label_value(struct transform *t, struct mql_series *s)
 {
-    str label;
-    if (!transform_string(t, 1, &label))
-        return false;
-    for (size_t i = 0; i < t->args[0].count; i++) {
-        struct mql_series *s = t->args[0].items[i];
-        double number;
-        s->name = S("");
-        if (!str_to_f64(mql_series_get(s, label), &number))
-            number = NAN;
-        for (size_t j = 0; j < t->range->points; j++)
-            s->values[j] = isnan(s->values[j]) ? NAN : number;
-    }
-    return transform_add_arg(t, 0, ret);
+    double number;
+    s->name = S("");
+    if (!str_to_f64(mql_series_get(s, t->strings[1]), &number))
+        number = NAN;
+    for (size_t i = 0; i < t->range->points; i++)
+        s->values[i] = isnan(s->values[i]) ? NAN : number;
 }

@@ -58,12 +58,11 @@ static bool is_before_by_labels(const void *ctx, const struct mql_series *a,
 
 static bool sort_by_labels(struct transform *t, bool (*less)(str, str), struct mql_vec *ret)
 {
-    str *names = arena_array(t->q->mem, str, t->count);
     for (size_t i = 1; i < t->count; i++) {
-        if (!transform_string(t, i, &names[i - 1]))
+        if (!arg_string(t->q, t->range, &t->args[i], i, &t->strings[i]))
             return err_wrap(t->q->err, "cannot parse label #%zu for sorting", i);
     }
-    struct by_labels by = {names, t->count - 1, t->func->flag, less};
+    struct by_labels by = {t->strings + 1, t->count - 1, t->func->flag, less};
     mql_vec_sort_by(&t->args[0], t->q->mem, is_before_by_labels, &by);
     return transform_add_arg(t, 0, ret);
 }
@@ -131,11 +130,11 @@ bool mql_numeric_less(str a, str b)
 
 bool transform_limit_offset(struct transform *t, struct mql_vec *ret)
 {
-    int64_t limit, offset;
-    if (!arg_int(t->q, &t->args[0], 0, &limit))
+    if (!arg_scalar(t->q, &t->args[0], 0, &t->scalars[0]))
         return err_wrap(t->q->err, "cannot obtain limit arg");
-    if (!arg_int(t->q, &t->args[1], 1, &offset))
+    if (!arg_scalar(t->q, &t->args[1], 1, &t->scalars[1]))
         return err_wrap(t->q->err, "cannot obtain offset arg");
+    int64_t limit = mql_to_int(t->scalars[0][0]), offset = mql_to_int(t->scalars[1][0]);
     struct mql_vec *v = &t->args[2];
     mql_vec_remove_empty(v, t->range->points);
     for (size_t i = 0; i < v->count; i++) {

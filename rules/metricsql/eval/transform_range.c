@@ -2,7 +2,6 @@
 // Functions that work along the time axis. Most have no effect in an instant query.
 #include <math.h>
 
-#include "rules/metricsql/eval/rollup.h"
 #include "rules/metricsql/eval/transform.h"
 
 static size_t leading_gap(const double *values, size_t points)
@@ -18,12 +17,6 @@ static size_t without_trailing_gap(const double *values, size_t points)
     while (points > 0 && isnan(values[points - 1]))
         points--;
     return points;
-}
-
-static void fill(double *values, size_t points, double v)
-{
-    for (size_t i = 0; i < points; i++)
-        values[i] = v;
 }
 
 // ---- running values ----------------------------------------------------------------------------
@@ -48,78 +41,75 @@ double running_avg(double a, double b, size_t i)
     return a + (b - a) / (double)(i + 1);
 }
 
-void series_last(struct transform *t, double *values)
+void each_last(struct transform *t, struct mql_series *s)
 {
-    size_t end = without_trailing_gap(values, t->range->points);
+    size_t end = without_trailing_gap(s->values, t->range->points);
     if (end > 0)
-        fill(values, t->range->points, values[end - 1]);
+        mql_series_fill(s, t->range->points, s->values[end - 1]);
 }
 
 // Implements the running_… functions and, if t->func->flag is set, the range_… functions. Those
 // repeat the final value at every point.
-bool transform_running(struct transform *t, struct mql_vec *ret)
+void each_running(struct transform *t, struct mql_series *s)
 {
-    for (size_t i = 0; i < t->args[0].count; i++) {
-        double *values = t->args[0].items[i]->values;
-        size_t first = leading_gap(values, t->range->points);
-        t->args[0].items[i]->name = S(""); // even with keep_metric_names
-        for (size_t j = first + 1; j < t->range->points; j++) {
-            double before = values[j - 1];
-            values[j] = isnan(values[j]) ? before : t->func->pair(before, values[j], j - first);
-        }
-        if (t->func->flag)
-            series_last(t, values);
+    size_t first = leading_gap(s->values, t->range->points);
+    s->name = S(""); // even with keep_metric_names
+    for (size_t i = first + 1; i < t->range->points; i++) {
+        double before = s->values[i - 1];
+        s->values[i] =
+            isnan(s->values[i]) ? before : t->func->pair(before, s->values[i], i - first);
     }
-    return transform_add_arg(t, 0, ret);
+    if (t->func->flag)
+        each_last(t, s);
 }
 
 // ---- gaps --------------------------------------------------------------------------------------
 
-void series_keep_last(struct transform *t, double *values)
+void each_keep_last(struct transform *t, struct mql_series *s)
 {
     for (size_t i = 1; i < t->range->points; i++) {
-        if (isnan(values[i]))
-            values[i] = values[i - 1];
+        if (isnan(s->values[i]))
+            s->values[i] = s->values[i - 1];
     }
 }
 
-void series_keep_next(struct transform *t, double *values)
+void each_keep_next(struct transform *t, struct mql_series *s)
 {
     for (size_t i = t->range->points; i > 1; i--) {
-        if (isnan(values[i - 2]))
-            values[i - 2] = values[i - 1];
+        if (isnan(s->values[i - 2]))
+            s->values[i - 2] = s->values[i - 1];
     }
 }
 
-void series_interpolate(struct transform *t, double *values)
+void each_interpolate(struct transform *t, struct mql_series *s)
 {
-    size_t end = without_trailing_gap(values, t->range->points);
-    for (size_t i = leading_gap(values, end); i < end; i++) {
-        if (!isnan(values[i]))
+    size_t end = without_trailing_gap(s->values, t->range->points);
+    for (size_t i = leading_gap(s->values, end); i < end; i++) {
+        if (!isnan(s->values[i]))
             continue;
         size_t next = i;
-        while (isnan(values[next]))
+        while (isnan(s->values[next]))
             next++;
-        double v = values[i - 1], step = (values[next] - v) / (double)(next - i + 1);
+        double v = s->values[i - 1], step = (s->values[next] - v) / (double)(next - i + 1);
         for (; i < next; i++) {
             v += step;
-            values[i] = v;
+            s->values[i] = v;
         }
     }
 }
 
-void series_first(struct transform *t, double *values)
+void each_first(struct transform *t, struct mql_series *s)
 {
-    size_t first = leading_gap(values, t->range->points);
+    size_t first = leading_gap(s->values, t->range->points);
     if (first < t->range->points)
-        fill(values, t->range->points, values[first]);
+        mql_series_fill(s, t->range->points, s->values[first]);
 }
 
-void series_remove_resets(struct transform *t, double *values)
+void each_remove_resets(struct transform *t, struct mql_series *s)
 {
     double correction = 0, previous = NAN;
     for (size_t i = 0; i < t->range->points; i++) {
-        double v = values[i];
+        double v = s->values[i];
         if (isnan(v))
             continue;
         double d = v - previous;
@@ -127,44 +117,36 @@ void series_remove_resets(struct transform *t, double *values)
         if (d < 0)
             correction += -d * 8 < previous ? previous - v : previous;
         previous = v;
-        values[i] = v + correction;
+        s->values[i] = v + correction;
     }
 }
 
 // ---- statistics --------------------------------------------------------------------------------
 
-void series_stddev(struct transform *t, double *values)
+void each_statistic(struct transform *t, struct mql_series *s)
 {
-    fill(values, t->range->points, sqrt(mql_stdvar(values, t->range->points)));
+    struct rollup_window all = {
+        .values = s->values, .count = t->range->points, .scratch = &t->q->scratch};
+    mql_series_fill(s, t->range->points, t->func->statistic(&all));
 }
 
-void series_stdvar(struct transform *t, double *values)
+void each_zscore(struct transform *t, struct mql_series *s)
 {
-    fill(values, t->range->points, mql_stdvar(values, t->range->points));
-}
-
-void series_mad(struct transform *t, double *values)
-{
-    fill(values, t->range->points, mql_mad(&t->q->scratch, values, t->range->points));
-}
-
-void series_zscore(struct transform *t, double *values)
-{
-    double deviation = sqrt(mql_stdvar(values, t->range->points));
-    double mean = mql_mean(values, t->range->points);
+    double deviation = sqrt(mql_stdvar(s->values, t->range->points));
+    double mean = mql_mean(s->values, t->range->points);
     for (size_t i = 0; i < t->range->points; i++)
-        values[i] = (values[i] - mean) / deviation;
+        s->values[i] = (s->values[i] - mean) / deviation;
 }
 
-void series_linear_regression(struct transform *t, double *values)
+void each_linear_regression(struct transform *t, struct mql_series *s)
 {
     int64_t *timestamps = arena_array(t->q->mem, int64_t, t->range->points);
     for (size_t i = 0; i < t->range->points; i++)
         timestamps[i] = range_at(t->range, i);
-    struct mql_line line = mql_regression(values, timestamps, t->range->points, t->range->start);
+    struct mql_line line = mql_regression(s->values, timestamps, t->range->points, t->range->start);
     for (size_t i = 0; i < t->range->points; i++) {
         double seconds = (double)(timestamps[i] - t->range->start) / 1e3;
-        values[i] = line.value + line.slope * seconds;
+        s->values[i] = line.value + line.slope * seconds;
     }
 }
 
@@ -187,85 +169,52 @@ bool transform_range_normalize(struct transform *t, struct mql_vec *ret)
     return true;
 }
 
-bool transform_range_quantile(struct transform *t, struct mql_vec *ret)
+void each_quantile(struct transform *t, struct mql_series *s)
 {
-    const double *phi;
-    if (!transform_scalar(t, 0, &phi))
-        return false;
-    for (size_t i = 0; i < t->args[1].count; i++) {
-        double *values = t->args[1].items[i]->values;
-        if (without_trailing_gap(values, t->range->points) > 0)
-            fill(values, t->range->points,
-                 mql_quantile(&t->q->scratch, phi[0], values, t->range->points));
-    }
-    return transform_add_arg(t, 1, ret);
+    mql_series_fill(s, t->range->points,
+                    mql_quantile(&t->q->scratch, t->scalars[0][0], s->values, t->range->points));
 }
 
 // ---- trimming and smoothing --------------------------------------------------------------------
 
-// Drops the values that are farther than `distance` from `middle`.
-static void trim_around(struct transform *t, double *values, double middle, double distance)
+void each_trim_outliers(struct transform *t, struct mql_series *s)
 {
+    double distance = t->scalars[0][0] * mql_mad(&t->q->scratch, s->values, t->range->points);
+    double median = mql_quantile(&t->q->scratch, 0.5, s->values, t->range->points);
     for (size_t i = 0; i < t->range->points; i++) {
-        if (fabs(values[i] - middle) > distance)
-            values[i] = NAN;
+        if (fabs(s->values[i] - median) > distance)
+            s->values[i] = NAN;
     }
 }
 
-bool transform_trim_outliers(struct transform *t, struct mql_vec *ret)
+void each_trim_zscore(struct transform *t, struct mql_series *s)
 {
-    const double *k;
-    if (!transform_scalar(t, 0, &k))
-        return false;
-    for (size_t i = 0; i < t->args[1].count; i++) {
-        double *values = t->args[1].items[i]->values;
-        double distance = k[0] * mql_mad(&t->q->scratch, values, t->range->points);
-        double median = mql_quantile(&t->q->scratch, 0.5, values, t->range->points);
-        trim_around(t, values, median, distance);
+    double deviation = sqrt(mql_stdvar(s->values, t->range->points));
+    double mean = mql_mean(s->values, t->range->points);
+    for (size_t i = 0; i < t->range->points; i++) {
+        if (fabs(s->values[i] - mean) / deviation > fabs(t->scalars[0][0]))
+            s->values[i] = NAN;
     }
-    return transform_add_arg(t, 1, ret);
-}
-
-bool transform_trim_zscore(struct transform *t, struct mql_vec *ret)
-{
-    const double *z;
-    if (!transform_scalar(t, 0, &z))
-        return false;
-    for (size_t i = 0; i < t->args[1].count; i++) {
-        double *values = t->args[1].items[i]->values;
-        double deviation = sqrt(mql_stdvar(values, t->range->points));
-        double mean = mql_mean(values, t->range->points);
-        for (size_t j = 0; j < t->range->points; j++) {
-            if (fabs(values[j] - mean) / deviation > fabs(z[0]))
-                values[j] = NAN;
-        }
-    }
-    return transform_add_arg(t, 1, ret);
 }
 
 // Drops the fraction phi / 2 of the values at each extreme.
-bool transform_trim_spikes(struct transform *t, struct mql_vec *ret)
+void each_trim_spikes(struct transform *t, struct mql_series *s)
 {
-    const double *phi;
-    if (!transform_scalar(t, 0, &phi))
-        return false;
-    for (size_t i = 0; i < t->args[1].count; i++) {
-        double *values = t->args[1].items[i]->values;
-        size_t count = t->range->points;
-        const double *sorted = mql_sorted(&t->q->scratch, values, &count);
-        double max = mql_quantile_sorted(1 - phi[0] / 2, sorted, count);
-        double min = mql_quantile_sorted(phi[0] / 2, sorted, count);
-        for (size_t j = 0; j < t->range->points; j++) {
-            if (values[j] > max || values[j] < min)
-                values[j] = NAN;
-        }
+    size_t count = t->range->points;
+    const double *sorted = mql_sorted(&t->q->scratch, s->values, &count), phi = t->scalars[0][0];
+    double max = mql_quantile_sorted(1 - phi / 2, sorted, count);
+    double min = mql_quantile_sorted(phi / 2, sorted, count);
+    for (size_t i = 0; i < t->range->points; i++) {
+        if (s->values[i] > max || s->values[i] < min)
+            s->values[i] = NAN;
     }
-    return transform_add_arg(t, 1, ret);
 }
 
-static void smooth(double *values, const double *factors, size_t points)
+void each_smooth_exponential(struct transform *t, struct mql_series *s)
 {
-    size_t first = leading_gap(values, points), i = first;
+    const double *factors = t->scalars[1];
+    double *values = s->values;
+    size_t points = t->range->points, first = leading_gap(values, points), i = first;
     while (i < points && isinf(values[i]))
         i++;
     if (i == points)
@@ -281,14 +230,4 @@ static void smooth(double *values, const double *factors, size_t points)
             avg = avg * (1 - factor) + values[i] * factor;
         values[i] = avg;
     }
-}
-
-bool transform_smooth_exponential(struct transform *t, struct mql_vec *ret)
-{
-    const double *factors;
-    if (!transform_scalar(t, 1, &factors))
-        return false;
-    for (size_t i = 0; i < t->args[0].count; i++)
-        smooth(t->args[0].items[i]->values, factors, t->range->points);
-    return transform_add_arg(t, 0, ret);
 }

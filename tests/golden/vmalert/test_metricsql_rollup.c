@@ -77,10 +77,15 @@ static const struct {
     {"RollupQuantileOverTime", "quantile_over_time", "phi", NULL},
 };
 
+static void scratch_done(struct mql_scratch *s)
+{
+    vec_done(s);
+}
+
 static const char *run_func(const cJSON *c, str name, const char *argument, const char *second,
                             struct arena *mem)
 {
-    defer(mql_scratch_done) struct mql_scratch scratch = {0};
+    defer(scratch_done) struct mql_scratch scratch = {0};
     const struct rollup_func *f = rollup_func_find(name);
     double a = argument ? number_or(c, argument, NAN) : NAN,
            b = second ? number_or(c, second, NAN) : NAN;
@@ -223,7 +228,7 @@ static const char *run_windows(const cJSON *c, struct arena *mem)
     bool ok =
         rollup_windows(&q, &r, &plan, fn, (struct rollup_samples){s.values, s.timestamps, s.count},
                        case_get_i64(c, "lookback_delta"), NULL, got);
-    mql_scratch_done(&q.scratch);
+    scratch_done(&q.scratch);
     return ok ? check_points(c, &r, got, mem) : "out of bounds";
 }
 

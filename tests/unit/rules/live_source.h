@@ -87,8 +87,9 @@ static inline void source_list_labels(struct query *q, struct buf *names)
     struct memstore_series *all;
     size_t count;
     assert_true(e && e->kind == MQL_SELECTOR);
+    defer(mql_cache_done) struct mql_cache cache = {0};
     assert_true(memstore_select(q->source->store, &e->selector, r->start / DUR_MS(1),
-                                r->end / DUR_MS(1), &q->mem, &all, &count, NULL));
+                                r->end / DUR_MS(1), &cache, &q->mem, &all, &count, NULL));
     for (size_t i = 0; i < count; i++) {
         for (const struct label *l = all[i].labels; l < all[i].labels + all[i].label_count; l++) {
             if (r->kind == QUERY_LABEL_NAMES || str_eq(l->name, r->label))
