@@ -93,12 +93,38 @@ static void limits_hold(void **state)
     memstore_free(m);
 }
 
+static void a_cache_compiles_once_and_is_bounded(UNUSED void **state)
+{
+    defer(mql_cache_done) struct mql_cache c = {0};
+    const struct mql_expr *tree = mql_cache_parse(&c, S("a + b"), NULL);
+    assert_non_null(tree);
+    assert_ptr_equal(mql_cache_parse(&c, S("a + b"), NULL), tree);
+    const struct regex *whole = mql_cache_regex(&c, S("a+"), REGEX_WHOLE, NULL);
+    assert_ptr_equal(mql_cache_regex(&c, S("a+"), REGEX_WHOLE, NULL), whole);
+    assert_false(regex_matches(whole, S("ba")));
+    assert_true(regex_matches(mql_cache_regex(&c, S("a+"), REGEX_SEARCH, NULL), S("ba")));
+    for (int i = 0; i < 2; i++) { // An error is reported each time.
+        struct err err = ERR_INIT;
+        assert_null(mql_cache_filter(&c, S("a)(b"), &err));
+        assert_int_equal(err.code, ERR_SYNTAX);
+    }
+    for (int i = 0; i < 20000; i++) {
+        char pattern[16];
+        snprintf(pattern, sizeof(pattern), "%d", i);
+        assert_non_null(mql_cache_regex(&c, str_c(pattern), REGEX_WHOLE, NULL));
+    }
+    mql_cache_trim(&c);
+    assert_int_equal(c.regexes.count, 0);
+    assert_ptr_equal(mql_cache_parse(&c, S("a + b"), NULL), tree);
+}
+
 int test_memstore(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(samples_are_kept_in_the_order_of_time),
         cmocka_unit_test(selectors_choose_by_labels),
         cmocka_unit_test(limits_hold),
+        cmocka_unit_test(a_cache_compiles_once_and_is_bounded),
     };
     return run_group("memstore", tests);
 }
