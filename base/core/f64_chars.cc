@@ -23,3 +23,12 @@ bool f64_from_chars(const char *text, size_t bytes, double *ret)
     *ret = x;
     return true;
 }
+
+double f64_shortest_as_float(double x)
+{
+    char text[32];
+    auto done = std::to_chars(text, text + sizeof(text), static_cast<float>(x),
+                              std::chars_format::scientific);
+    std::from_chars(text, done.ptr, x);
+    return x;
+}

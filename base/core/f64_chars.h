@@ -16,6 +16,9 @@ size_t f64_to_chars(double x, char form, int prec, char *text, size_t bytes);
 // Returns false unless the whole text is a finite decimal number in the range of a double.
 bool f64_from_chars(const char *text, size_t bytes, double *ret);
 
+// Returns the number with the fewest digits that rounds to the same float as x.
+double f64_shortest_as_float(double x);
+
 #ifdef __cplusplus
 }
 #endif

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/web/web_json.h"
 
-#include <math.h>
-
+#include "base/core/f64_chars.h"
 #include "base/text/go/gofmt.h"
 #include "base/text/web/secrets.h"
 #include "base/text/web/shown_url.h"
@@ -12,8 +11,9 @@
 void api_put_id(struct json_writer *w, const char *key, uint64_t id)
 {
     char text[24];
-    int n = snprintf(text, sizeof(text), "%llu", (unsigned long long)id);
-    json_member_str(w, key, str_from(text, (size_t)n));
+    struct buf b = {.p = text, .cap = sizeof(text), .max = sizeof(text)};
+    buf_put_u64(&b, id);
+    json_member_str(w, key, buf_str(&b));
 }
 
 static void put_time(struct api *a, const char *key, time_ns t)
@@ -59,17 +59,10 @@ static void put_headers(struct api *a, const char *key, const struct http_header
 // example, 12345678.9 becomes 12345679.
 static void put_value(struct api *a, double value)
 {
-    struct buf b = {0};
-    char text[32];
-    float rounded = (float)value;
-    for (int digits = 1; digits <= 9; digits++) {
-        snprintf(text, sizeof(text), "%.*g", digits, (double)rounded);
-        if (strtof(text, NULL) == rounded)
-            break;
-    }
-    buf_put_f64(&b, isfinite(value) ? strtod(text, NULL) : value, 'f', -1);
+    char text[64];
+    struct buf b = {.p = text, .cap = sizeof(text), .max = sizeof(text)};
+    buf_put_f64(&b, f64_shortest_as_float(value), 'f', -1);
     json_member_str(&a->w, "value", buf_str(&b));
-    buf_done(&b);
 }
 
 void api_put_alert(struct api *a, const struct group *g, const struct alerting_rule *r,

@@ -116,11 +116,12 @@ static bool next_group(void *owner, const void *what, struct metric_row *row)
 
 static void name_rule(const struct group *g, const struct rule_conf *conf, struct metric_row *row)
 {
-    int n = snprintf(row->text, sizeof(row->text), "%llu", (unsigned long long)conf->id);
+    struct buf id = {.p = row->text, .cap = sizeof(row->text), .max = sizeof(row->text)};
+    buf_put_u64(&id, conf->id);
     row->values[0] = conf->name;
     row->values[1] = g->conf->name;
     row->values[2] = g->file;
-    row->values[3] = str_from(row->text, (size_t)n);
+    row->values[3] = buf_str(&id);
 }
 
 static bool next_rule(void *owner, const void *what, struct metric_row *row)
