@@ -191,10 +191,10 @@ static void start_pieces(struct rule_run *run);
 static void piece_done(struct piece *p)
 {
     struct rule_run *run = p->run;
-    arena_done(&p->mem);
-    *p = (struct piece){.end = p->end};
     run->open--;
     run->replay->pieces_done += p->end > run->pushed_until;
+    arena_done(&p->mem);
+    p->is_busy = false;
     start_pieces(run);
 }
 

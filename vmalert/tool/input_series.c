@@ -4,7 +4,6 @@
 #include "base/core/vec.h"
 #include "base/text/go/gofmt.h"
 #include "base/text/metricsql/metricsql.h"
-#include "base/text/regex/regex.h"
 #include "rules/query/result.h"
 
 // Matches a number or _, with an optional operator at either end. Text between matches is ignored.
@@ -179,26 +178,23 @@ static bool add_items(struct parser *p, str text)
     return true;
 }
 
-bool input_values_parse(str text, struct arena *mem, struct input_values *ret, struct err *err)
+bool input_values_parse(str text, struct mql_cache *cache, struct arena *mem,
+                        struct input_values *ret, struct err *err)
 {
     *ret = (struct input_values){0};
-    struct regex *piece = regex_new(PIECE, REGEX_SEARCH, err);
-    if (!piece)
-        return false;
-    struct parser p = {piece, mem, ret, err};
-    bool ok = add_items(&p, text);
-    regex_free(piece);
-    return ok;
+    struct parser p = {mql_cache_regex(cache, PIECE, REGEX_SEARCH, err), mem, ret, err};
+    return p.piece && add_items(&p, text);
 }
 
-bool input_series_parse(str series, str values, struct arena *mem, struct label_list *ret_labels,
-                        struct input_values *ret_values, struct err *err)
+bool input_series_parse(str series, str values, struct mql_cache *cache, struct arena *mem,
+                        struct label_list *ret_labels, struct input_values *ret_values,
+                        struct err *err)
 {
     *ret_labels = (struct label_list){.mem = mem};
     const struct mql_expr *e = mql_parse(series, mem, err);
     if (!e)
         return err_wrap(err, "failed to parse series %.*s", STR(series));
-    if (!input_values_parse(values, mem, ret_values, err))
+    if (!input_values_parse(values, cache, mem, ret_values, err))
         return err_wrap(err, "failed to parse input series value %.*s", STR(values));
     bool is_one = e->kind == MQL_SELECTOR && e->selector.count == 1;
     const struct mql_filters *f = is_one ? &e->selector.alternatives[0] : NULL;

@@ -32,14 +32,16 @@ struct input_value input_values_at(const struct input_values *v, int64_t index);
 
 // Errors: "values cannot be an empty string", "stale metric doesn't support operations",
 // "unsupported input …", the errors of Go's number parsers, and ERR_LIMIT.
-bool input_values_parse(str text, struct arena *mem, struct input_values *ret, struct err *err);
+bool input_values_parse(str text, struct mql_cache *cache, struct arena *mem,
+                        struct input_values *ret, struct err *err);
 
 // Parses a series and its values. The labels are written as a selector without `or`; its matching
 // operators are ignored.
 // Errors: "failed to parse series …", "failed to parse input series value …", "got invalid input
 // series …".
-bool input_series_parse(str series, str values, struct arena *mem, struct label_list *ret_labels,
-                        struct input_values *ret_values, struct err *err);
+bool input_series_parse(str series, str values, struct mql_cache *cache, struct arena *mem,
+                        struct label_list *ret_labels, struct input_values *ret_values,
+                        struct err *err);
 
 struct input_series { // The value with the index i has the time start + i * interval.
     str name;         // for errors

@@ -65,7 +65,7 @@ static bool add_input(struct test_run *t, const struct test_series *s, int64_t l
     input->start = t->start;
     input->interval = t->test->has_interval ? t->test->interval : t->step;
     str text = is_promtools(t) && str_trim(s->values).n == 0 ? S("_") : s->values;
-    if (!input_series_parse(s->series, text, t->mem, &labels, &input->values, err))
+    if (!input_series_parse(s->series, text, t->u->cache, t->mem, &labels, &input->values, err))
         return false;
     test_note_input_labels(t, &labels);
     struct memstore_samples samples = {0};

@@ -68,9 +68,9 @@ static bool close_gaps(struct eval *q, size_t points, const struct mql_vec *from
     struct vmrange previous = {0};
     for (size_t i = 0; i < from->count; i++) {
         struct vmrange x = {.series = from->items[i]};
-        parse_range(mql_series_get(x.series, S("vmrange")), &x);
+        bool is_range = parse_range(mql_series_get(x.series, S("vmrange")), &x);
         mql_series_set(x.series, q->mem, S("vmrange"), S(""));
-        if (!has_hits(x.series, points))
+        if (!is_range || !has_hits(x.series, points))
             continue;
         if (x.start != previous.end && !find_end(to, x.start_text) &&
             !add_edge(q, points, x.series, x.start_text, x.start, to))

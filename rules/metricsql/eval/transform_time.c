@@ -105,8 +105,10 @@ bool transform_timezone_offset(struct transform *t, struct mql_vec *ret)
     if (!is_utc && !zone)
         return err_wrap(t->q->err, "cannot load timezone %.*s", STR(mql_quote(t->q->mem, name)));
     double *values = eval_constant(t->q, t->range, 0, ret);
-    for (size_t i = 0; values && zone && i < t->range->points; i++)
-        values[i] = tzone_at(zone, range_at(t->range, i) / 1000).offset_s;
+    for (size_t i = 0; values && zone && i < t->range->points; i++) {
+        int64_t unix_s = range_at(t->range, i) / 1000;
+        values[i] = tzone_at(zone, unix_s).offset_s;
+    }
     return values;
 }
 

@@ -27,8 +27,10 @@ static const char *run_series(const cJSON *c, struct arena *mem)
         struct label_list labels;
         struct input_values values;
         struct err err = ERR_INIT;
-        bool ok = input_series_parse(case_get_text(s, "series", mem),
-                                     case_get_text(s, "values", mem), mem, &labels, &values, &err);
+        defer(mql_cache_done) struct mql_cache cache = {0};
+        bool ok =
+            input_series_parse(case_get_text(s, "series", mem), case_get_text(s, "values", mem),
+                               &cache, mem, &labels, &values, &err);
         if (ok == wants_error)
             return case_fail(mem, "%s: %.*s", ok ? "taken" : "refused", STR(err_str(&err)));
     }
@@ -41,7 +43,8 @@ static const char *run(const cJSON *c, struct arena *mem)
         return run_series(c, mem);
     struct input_values got;
     struct err err = ERR_INIT;
-    bool ok = input_values_parse(case_get_text(c, "in", mem), mem, &got, &err);
+    defer(mql_cache_done) struct mql_cache cache = {0};
+    bool ok = input_values_parse(case_get_text(c, "in", mem), &cache, mem, &got, &err);
     if (cJSON_IsTrue(case_get(c, "error")))
         return ok ? "it was not refused" : NULL;
     if (!ok)
