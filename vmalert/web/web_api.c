@@ -3,6 +3,7 @@
 #include "vmalert/web/web_api.h"
 
 #include "base/core/invariant.h"
+#include "base/core/vec.h"
 #include "base/text/unicode.h"
 #include "vmalert/notifiers/notifier_probe.h"
 #include "vmalert/web/web_cluster.h"
@@ -186,14 +187,18 @@ struct listed_alert {
     char id[24];
 };
 
+struct listed_alerts {
+    VEC_MEMBERS(struct listed_alert); // on the heap
+};
+
 static int compare_alerts(const void *a, const void *b)
 {
     return strcmp(((const struct listed_alert *)a)->id, ((const struct listed_alert *)b)->id);
 }
 
-static size_t list_alerts(const struct api *a, struct listed_alert *ret)
+static struct listed_alerts list_alerts(const struct api *a)
 {
-    size_t count = 0;
+    struct listed_alerts list = {0};
     for (size_t i = 0; i < a->v->group_count; i++) {
         const struct group *g = a->v->groups[i];
         for (size_t j = 0; j < g->rule_count && web_filter_takes_group(&a->filter, g); j++) {
@@ -202,15 +207,15 @@ static size_t list_alerts(const struct api *a, struct listed_alert *ret)
             map_each (const struct rule_alert, alert, &g->rules[j].alerting->alerts) {
                 if (alert->state == ALERT_INACTIVE || !web_filter_takes_alert(&a->filter, alert))
                     continue;
-                if (ret) {
-                    ret[count] = (struct listed_alert){g, g->rules[j].alerting, alert, ""};
-                    snprintf(ret[count].id, sizeof(ret->id), "%llu", (unsigned long long)alert->id);
-                }
-                count++;
+                struct listed_alert item = {g, g->rules[j].alerting, alert, ""};
+                buf_put_u64(&(struct buf){.p = item.id, .cap = sizeof(item.id)}, alert->id);
+                vec_push(&list, item);
             }
         }
     }
-    return count;
+    if (list.count > 0)
+        qsort(list.items, list.count, sizeof(*list.items), compare_alerts);
+    return list;
 }
 
 void web_api_alerts(struct vmalert *v, struct http_exchange *x)
@@ -222,20 +227,19 @@ void web_api_alerts(struct vmalert *v, struct http_exchange *x)
         api_reject(&a, 400, &err);
         return;
     }
-    size_t count = list_alerts(&a, NULL);
-    struct listed_alert *alerts = arena_array(x->mem, struct listed_alert, count + 1);
-    list_alerts(&a, alerts);
-    qsort(alerts, count, sizeof(*alerts), compare_alerts);
-    struct web_listing all = {.name = S("alerts"), .count = count};
+    struct listed_alerts list = list_alerts(&a);
+    struct web_listing all = {.name = S("alerts"), .count = list.count};
     web_listing_begin(&all, &a.w, NULL);
     struct quota quota = {.budget = v->env->budget};
-    for (size_t i = 0; i < count; i++) {
-        api_put_alert(&a, alerts[i].group, alerts[i].rule, alerts[i].alert);
-        if (!quota_take(&quota, a.body.n - quota.bytes)) {
-            quota_explain(&quota, "the list of alerts", &err);
-            api_reject(&a, 503, &err);
-            return;
-        }
+    for (size_t i = 0; i < list.count && !quota.is_exceeded; i++) {
+        api_put_alert(&a, list.items[i].group, list.items[i].rule, list.items[i].alert);
+        quota_take(&quota, a.body.n - quota.bytes);
+    }
+    vec_done(&list);
+    if (quota.is_exceeded) {
+        quota_explain(&quota, "the list of alerts", &err);
+        api_reject(&a, 503, &err);
+        return;
     }
     api_end_listing(&a, &all);
 }
