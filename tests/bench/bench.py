@@ -27,6 +27,7 @@ import loads_receivers  # noqa: F401
 import loads_replication  # noqa: F401
 import loads_storm  # noqa: F401
 import loads_vmalert  # noqa: F401
+import loads_vmalert_jobs  # noqa: F401
 from measuring import LOADS, Load, Row, Side, Trial, TURN_ROWS
 
 # One figure can be noise, so the median of a fixed number of runs counts. The limits have wide margins, and a baseline has not.
