@@ -17,7 +17,8 @@ from test_alert_state import start_prometheus
 
 UPSTREAM = os.environ.get("UPSTREAM_VMALERT") or VMALERT_PACKAGED
 INTERVAL = "1m" if UPSTREAM == VMALERT_PACKAGED else "10s"
-HOSTS, MINUTES = 40, 300
+HOSTS = 40
+MINUTES = 175  # With three hours, Prometheus 2.42 compacts its head, and can lose the old samples that arrive meanwhile.
 RULES = f"""\
 groups:
 - name: records
