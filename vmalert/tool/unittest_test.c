@@ -65,7 +65,7 @@ static bool add_input(struct test_run *t, const struct test_series *s, int64_t l
     input->start = t->start;
     input->interval = t->test->has_interval ? t->test->interval : t->step;
     str text = is_promtools(t) && str_trim(s->values).n == 0 ? S("_") : s->values;
-    if (!input_series_parse(s->series, text, t->mem, &labels, &input->values, err))
+    if (!input_series_parse(s->series, text, t->u->cache, t->mem, &labels, &input->values, err))
         return false;
     test_note_input_labels(t, &labels);
     struct memstore_samples samples = {0};
@@ -346,7 +346,7 @@ void test_run(const struct unittest *u, const struct unittest_file *f,
     t.store = memstore_new(NULL);
     if (is_promtools(&t))
         memstore_keep_exact_values(t.store);
-    memory_source_init(&t.source, u->env, t.store);
+    memory_source_init(&t.source, u->env, t.store, u->cache);
     t.source.evaluation_interval = t.step;
     label_store_init(&t.labels, 1);
     if (!add_inputs(&t, &err) || !init_shared(&t, &err)) {
