@@ -31,11 +31,7 @@ struct arena_block {
 
 void arena_done(struct arena *a)
 {
-    while (a->head) {
-        struct arena_block *next = a->head->next;
-        mem_free(a->head);
-        a->head = next;
-    }
+    arena_rewind(a, (struct arena_mark){0});
     *a = (struct arena){0};
 }
 
@@ -93,6 +89,12 @@ void *arena_array_bytes(struct arena *a, size_t count, size_t item_bytes)
     if (!mul_fits(count, item_bytes, &bytes))
         panic("out of memory: %zu × %zu bytes", count, item_bytes);
     return arena_alloc(a, bytes);
+}
+
+void *arena_copy_bytes(struct arena *a, const void *items, size_t count, size_t item_bytes)
+{
+    void *copy = arena_alloc_raw(a, count * item_bytes);
+    return count ? memcpy(copy, items, count * item_bytes) : copy;
 }
 
 char *arena_c(struct arena *a, str s)

@@ -33,6 +33,10 @@ void *arena_alloc_raw(struct arena *a, size_t bytes);
 #define arena_new(a, type)          ((type *)arena_alloc((a), sizeof(type)))
 #define arena_array(a, type, count) ((type *)arena_array_bytes((a), (count), sizeof(type)))
 
+// Returns a shallow copy of `count` items. `items` may be NULL if there are none.
+#define arena_copy(a, items, count) arena_copy_bytes((a), (items), (count), sizeof(*(items)))
+void *arena_copy_bytes(struct arena *a, const void *items, size_t count, size_t item_bytes);
+
 str arena_str(struct arena *a, str s); // a copy, followed by a NUL that is not counted in n
 char *arena_c(struct arena *a, str s); // a copy as a C string
 str arena_printf(struct arena *a, const char *fmt, ...) PRINTF(2, 3);

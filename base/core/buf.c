@@ -81,6 +81,20 @@ void buf_put(struct buf *b, str s)
     memcpy(b->p + at, s.p, s.n);
 }
 
+void buf_put_joined(struct buf *b, const str *items, size_t count, const char *separator)
+{
+    for (size_t i = 0; i < count; i++) {
+        buf_put(b, str_c(i ? separator : ""));
+        buf_put(b, items[i]);
+    }
+}
+
+void buf_set(struct buf *b, str s)
+{
+    buf_clear(b);
+    buf_put(b, s);
+}
+
 static __attribute__((noinline)) void buf_put_c_growing(struct buf *b, char c)
 {
     buf_put_fill(b, c, 1);

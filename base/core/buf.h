@@ -33,7 +33,13 @@ static inline str buf_str(const struct buf *b) // valid until the next change
 // that would pass the maximum.
 char *buf_reserve(struct buf *b, size_t n);
 
+// A buffer that writes into a zeroed struct short_text, and leaves its last byte a NUL.
+#define BUF_OF_TEXT(text)                                                                          \
+    ((struct buf){.p = (text).c, .cap = sizeof((text).c), .max = sizeof((text).c) - 1})
+
+void buf_set(struct buf *b, str s); // replaces the content; s must not point into it
 void buf_put(struct buf *b, str s);
+void buf_put_joined(struct buf *b, const str *items, size_t count, const char *separator);
 void buf_put_c(struct buf *b, char c);
 void buf_put_fill(struct buf *b, char c, size_t count);
 void buf_printf(struct buf *b, const char *fmt, ...) PRINTF(2, 3);

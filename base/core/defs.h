@@ -40,11 +40,11 @@
         fn(*p);                                                                                    \
     }
 
-// Moves ownership out of a deferred pointer: yields its value and leaves NULL behind.
+// Moves a pointer, a struct or a flag out of its place: yields its value, and leaves zero behind.
 #define take(pp)                                                                                   \
     ({                                                                                             \
         typeof(*(pp)) taken_ = *(pp);                                                              \
-        *(pp) = NULL;                                                                              \
+        *(pp) = (typeof(*(pp))){0};                                                                \
         taken_;                                                                                    \
     })
 

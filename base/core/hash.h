@@ -10,6 +10,11 @@
 // may reveal the seed.
 uint64_t hash_seeded(uint64_t seed, str s);
 
+static inline uint64_t hash_pair(uint64_t seed, str name, str value)
+{
+    return hash_seeded(hash_seeded(seed, name), value);
+}
+
 // Mixes the bits of a number or of several hashes into a table hash.
 uint64_t hash_mix(uint64_t a, uint64_t b);
 

@@ -59,6 +59,12 @@ static inline struct list *list_take_first(struct list *head) // NULL when empty
     return node;
 }
 
+static inline void list_move_all(struct list *to, struct list *from) // to the end, in order
+{
+    while (!list_is_empty(from))
+        list_append(to, list_take_first(from));
+}
+
 #define list_item(node, type, member) container_of(node, type, member)
 
 #define list_each(node, head)                                                                      \
@@ -68,6 +74,21 @@ static inline struct list *list_take_first(struct list *head) // NULL when empty
 #define list_each_safe(node, head)                                                                 \
     for (struct list *node = (head)->next, *node##_next;                                           \
          node && node != (head) && ((node##_next = node->next), true); node = node##_next)
+
+// Returns the item after `node`, or NULL at the end. `offset` is that of the node in an item.
+static inline void *list_item_after(const struct list *head, const struct list *node, size_t offset)
+{
+    return node->next && node->next != head ? (char *)node->next - offset : NULL;
+}
+
+// The same two loops, over the items that contain the nodes as `member`.
+#define list_each_item(type, var, head, member)                                                    \
+    for (type *var = list_item_after(head, head, offsetof(type, member)); var;                     \
+         var = list_item_after(head, &var->member, offsetof(type, member)))
+#define list_each_item_safe(type, var, head, member)                                               \
+    for (type *var = list_item_after(head, head, offsetof(type, member)), *var##_next;             \
+         var && (var##_next = list_item_after(head, &var->member, offsetof(type, member)), true);  \
+         var = var##_next)
 
 static inline size_t list_length(const struct list *head) // O(n)
 {

@@ -60,28 +60,13 @@ static void put_quoted(struct buf *b, str s)
     buf_put_c(b, '"');
     for (size_t width; s.n; s = str_skip(s, width)) {
         uint32_t rune = utf8_decode(s, &width);
-        switch (rune) {
-        case '"':
-            buf_put(b, S("\\\""));
-            break;
-        case '\\':
-            buf_put(b, S("\\\\"));
-            break;
-        case '\n':
-            buf_put(b, S("\\n"));
-            break;
-        case '\r':
-            buf_put(b, S("\\r"));
-            break;
-        case '\t':
-            buf_put(b, S("\\t"));
-            break;
-        default:
-            if (!rune_is_visible(rune) && rune < 0x10000)
-                buf_printf(b, rune == ' ' ? " " : "\\u%04x", rune);
-            else
-                buf_put_rune(b, rune);
-        }
+        size_t escape = rune < 0x80 ? str_find(S("\"\\\n\r\t"), (char)rune) : STR_NONE;
+        if (escape != STR_NONE)
+            buf_printf(b, "\\%c", "\"\\nrt"[escape]);
+        else if (!rune_is_visible(rune) && rune < 0x10000)
+            buf_printf(b, "\\u%04x", rune);
+        else
+            buf_put_rune(b, rune);
     }
     buf_put_c(b, '"');
 }

@@ -116,8 +116,7 @@ static void *map_remove_slot(struct map *m, uint32_t slot)
 {
     if (slot == NONE)
         return NULL;
-    void *item = m->slots[slot].item;
-    m->slots[slot].item = NULL;
+    void *item = take(&m->slots[slot].item);
     if (--m->count == 0)
         map_clear(m);
     return item;

@@ -31,6 +31,18 @@ static inline bool map_eq_any(UNUSED const void *item, UNUSED const void *key)
     return true;
 }
 
+// The comparison for items whose first member is their key, a str. `key` points to a str.
+static inline bool map_eq_str(const void *item, const void *key)
+{
+    return str_eq(*(const str *)item, *(const str *)key);
+}
+
+// The same for a uint64_t.
+static inline bool map_eq_u64(const void *item, const void *key)
+{
+    return *(const uint64_t *)item == *(const uint64_t *)key;
+}
+
 void map_done(struct map *m);
 void map_clear(struct map *m);
 
@@ -38,6 +50,16 @@ void *map_find(const struct map *m, uint64_t hash, map_eq_fn *eq, const void *ke
 
 // Adds an item whose key is not in the map yet.
 void map_insert(struct map *m, uint64_t hash, void *item);
+
+// For a map in which the hash is the whole key: adds the item, unless the key is there already.
+// Returns whether it has.
+static inline bool map_add(struct map *m, uint64_t hash, void *item)
+{
+    bool is_new = !map_find(m, hash, map_eq_any, NULL);
+    if (is_new)
+        map_insert(m, hash, item);
+    return is_new;
+}
 
 // Removes and returns the item with that key, or NULL.
 void *map_remove(struct map *m, uint64_t hash, map_eq_fn *eq, const void *key);

@@ -31,13 +31,11 @@ str path_join(str dir, str path, struct arena *mem)
 
 str path_clean(str path, struct arena *mem)
 {
-    struct buf out = {0};
+    defer(buf_done) struct buf out = {0};
     bool is_rooted = str_starts(path, S("/"));
     size_t floor = 0; // ".." cannot remove anything before this offset
     while (path.n) {
-        str element, rest;
-        str_cut(path, '/', &element, &rest);
-        path = rest;
+        str element = str_take_until(&path, '/');
         if (element.n == 0 || str_eq(element, S(".")))
             continue;
         if (str_eq(element, S("..")) && (out.n > floor || is_rooted)) {
@@ -51,9 +49,7 @@ str path_clean(str path, struct arena *mem)
         if (str_eq(element, S("..")))
             floor = out.n;
     }
-    str clean = arena_printf(mem, "%s%.*s", is_rooted ? "/" : out.n ? "" : ".", STR(buf_str(&out)));
-    buf_done(&out);
-    return clean;
+    return arena_printf(mem, "%s%.*s", is_rooted ? "/" : out.n ? "" : ".", STR(buf_str(&out)));
 }
 
 void buf_put_clean_path(struct buf *out, str path)

@@ -26,18 +26,24 @@ static bool is_plain_ascii(char c) // needs no escape inside quotes
     return c >= ' ' && c < 0x7f && c != '"' && c != '\\';
 }
 
+// Moves the leading characters that need no escape from *s to b. Returns false if there are none.
+static bool move_plain(str *s, struct buf *b)
+{
+    size_t n = 0;
+    while (n < s->n && is_plain_ascii(s->p[n]))
+        n++;
+    buf_put(b, str_slice(*s, 0, n));
+    *s = str_skip(*s, n);
+    return n > 0;
+}
+
 void buf_put_quoted_by(struct buf *b, str s, rune_test_fn *is_print)
 {
     buf_put_c(b, '"');
     while (s.n) {
-        size_t width = 0;
-        while (width < s.n && is_plain_ascii(s.p[width]))
-            width++;
-        if (width) {
-            buf_put(b, str_slice(s, 0, width));
-            s = str_skip(s, width);
+        if (move_plain(&s, b))
             continue;
-        }
+        size_t width;
         uint32_t rune = utf8_decode(s, &width);
         if (rune == RUNE_ERROR && width == 1)
             buf_printf(b, "\\x%02x", (unsigned)(uint8_t)s.p[0]);
@@ -110,14 +116,9 @@ bool unquote_escape(str *s, struct buf *out)
 static bool unquote_interpreted(str s, struct buf *out)
 {
     while (s.n) {
-        size_t width = 0;
-        while (width < s.n && is_plain_ascii(s.p[width]))
-            width++;
-        if (width) {
-            buf_put(out, str_slice(s, 0, width));
-            s = str_skip(s, width);
+        if (move_plain(&s, out))
             continue;
-        }
+        size_t width;
         uint32_t rune = utf8_decode(s, &width);
         if (rune == '"' || rune == '\n')
             return false;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/str.h"
 
-#include <errno.h>
 #include <math.h>
 
 #include "base/core/f64_chars.h"
@@ -39,6 +38,39 @@ bool str_starts(str s, str prefix)
 bool str_ends(str s, str suffix)
 {
     return s.n >= suffix.n && str_eq(str_skip(s, s.n - suffix.n), suffix);
+}
+
+bool str_ends_nocase(str s, str suffix)
+{
+    return s.n >= suffix.n && str_eq_nocase(str_skip(s, s.n - suffix.n), suffix);
+}
+
+bool str_take_prefix(str *s, str prefix)
+{
+    if (!str_starts(*s, prefix))
+        return false;
+    *s = str_skip(*s, prefix.n);
+    return true;
+}
+
+str str_take_until(str *s, char separator)
+{
+    str field;
+    str_cut(*s, separator, &field, s);
+    return field;
+}
+
+str str_take_word(str *s, bool (*is_in_word)(char c))
+{
+    size_t begin = 0;
+    while (begin < s->n && !is_in_word(s->p[begin]))
+        begin++;
+    size_t end = begin;
+    while (end < s->n && is_in_word(s->p[end]))
+        end++;
+    str word = str_slice(*s, begin, end);
+    *s = str_skip(*s, end);
+    return word;
 }
 
 str str_slice(str s, size_t from, size_t to)
@@ -94,11 +126,24 @@ bool str_is_ascii(str s)
     return true;
 }
 
+bool str_test_words(str s, bool (*test)(str s, str word), const char *words)
+{
+    for (str rest = str_c(words); rest.n;) {
+        if (test(s, str_take_until(&rest, ' ')))
+            return true;
+    }
+    return false;
+}
+
 bool str_is_one_of(str s, const char *words)
 {
-    for (str word, rest = str_c(words); rest.n;) {
-        str_cut(rest, ' ', &word, &rest);
-        if (str_eq(word, s))
+    return str_test_words(s, str_eq, words);
+}
+
+bool str_is_among(str s, const str *items, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (str_eq(items[i], s))
             return true;
     }
     return false;

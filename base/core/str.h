@@ -38,6 +38,8 @@ int str_cmp_items(const void *a, const void *b); // str_cmp for qsort of an arra
 bool str_eq_nocase(str a, str b);                // ASCII letters only
 bool str_starts(str s, str prefix);
 bool str_ends(str s, str suffix);
+bool str_ends_nocase(str s, str suffix);
+bool str_take_prefix(str *s, str prefix); // removes the prefix, or returns false
 
 static inline char str_at(str s, size_t i) // NUL past the end
 {
@@ -63,12 +65,25 @@ static inline bool str_contains(str s, str part)
     return str_find_str(s, part) != STR_NONE;
 }
 
-bool str_is_one_of(str s, const char *words); // the words are separated by single spaces
+// Returns whether test(s, word) holds for one of the words, which are separated by single spaces.
+bool str_test_words(str s, bool (*test)(str s, str word), const char *words);
+bool str_is_one_of(str s, const char *words); // the same with str_eq
+bool str_is_among(str s, const str *items, size_t count);
 
 // Splits at the first (last) separator. If there is none, returns false with *ret_before = s and
 // *ret_after empty.
 bool str_cut(str s, char separator, str *ret_before, str *ret_after);
 bool str_cut_last(str s, char separator, str *ret_before, str *ret_after);
+
+// A C string that is returned by value, so that it can be made within the arguments of a call.
+struct short_text {
+    char c[64];
+};
+
+// Removes the first field and its separator from *s, and returns the field.
+str str_take_until(str *s, char separator);
+// Removes *s up to the end of its first word, and returns that word; empty if there is none.
+str str_take_word(str *s, bool (*is_in_word)(char c));
 
 // ---- ASCII characters --------------------------------------------------------------------------
 

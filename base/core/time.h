@@ -71,6 +71,8 @@ time_ns time_truncate(time_ns t, dur_ns d);
 
 // Go's duration text: 0s, 1.5ms, 1m0s, 1h30m0s, -2.5s.
 void buf_put_dur_go(struct buf *b, dur_ns d);
+struct short_text dur_text(dur_ns d); // the same
+
 // Prometheus' duration text: 0s, 90d, 2w, 1h30m; whole milliseconds, d >= 0.
 void buf_put_dur_prometheus(struct buf *b, dur_ns d);
 

@@ -71,32 +71,9 @@ static const struct unit *unit_find(str name, const struct unit *units, size_t c
     return NULL;
 }
 
-// Quotes like Go's time package, which escapes non-ASCII text byte by byte.
-static void put_go_quoted(struct buf *b, str s)
+static bool fail_go(struct err *err, const char *what, str whole)
 {
-    buf_put_c(b, '"');
-    for (size_t i = 0; i < s.n; i++) {
-        unsigned char c = (unsigned char)s.p[i];
-        if (c < ' ' || c >= 0x80)
-            buf_printf(b, "\\x%02x", c);
-        else
-            buf_printf(b, c == '"' || c == '\\' ? "\\%c" : "%c", c);
-    }
-    buf_put_c(b, '"');
-}
-
-// Sets an error in the wording of Go's time package, and returns false.
-static bool fail_go(struct err *err, const char *what, str unit, str whole)
-{
-    defer(buf_done) struct buf text = {.max = ERR_TEXT_BYTES};
-    buf_put(&text, str_c(what));
-    if (unit.n) {
-        put_go_quoted(&text, unit);
-        buf_put(&text, S(" in"));
-    }
-    buf_put(&text, S(" duration "));
-    put_go_quoted(&text, whole);
-    return err_set(err, ERR_SYNTAX, "time: %.*s", STR(buf_str(&text)));
+    return err_set(err, ERR_SYNTAX, "time: %s duration \"%.*s\"", what, STR(whole));
 }
 
 // Parses one "<digits>[.<digits>]<unit>" from the front of s and adds it to *total, which is in
@@ -108,7 +85,7 @@ static bool take_go_part(str *s, size_t unit_count, str whole, uint64_t *total, 
     double fraction = 0;
     bool has_number = digits > 0;
     if (digits && !str_to_u64(str_slice(*s, 0, digits), &number))
-        goto invalid;
+        return fail_go(err, "invalid", whole);
     *s = str_skip(*s, digits);
     if (s->n && s->p[0] == '.') {
         *s = str_skip(*s, 1);
@@ -120,25 +97,24 @@ static bool take_go_part(str *s, size_t unit_count, str whole, uint64_t *total, 
         *s = str_skip(*s, digits);
     }
     if (!has_number)
-        goto invalid;
+        return fail_go(err, "invalid", whole);
 
     size_t unit_bytes = 0;
     while (unit_bytes < s->n && s->p[unit_bytes] != '.' && !char_is_digit(s->p[unit_bytes]))
         unit_bytes++;
     str name = str_slice(*s, 0, unit_bytes);
     if (name.n == 0)
-        return fail_go(err, "missing unit in", S(""), whole);
+        return fail_go(err, "missing unit in", whole);
     const struct unit *unit = unit_find(name, GO_UNITS, unit_count);
     if (!unit)
-        return fail_go(err, "unknown unit ", name, whole);
+        return err_set(err, ERR_SYNTAX, "time: unknown unit \"%.*s\" in duration \"%.*s\"",
+                       STR(name), STR(whole));
     *s = str_skip(*s, unit_bytes);
     if (__builtin_mul_overflow(number, unit->ns, &number) ||
         __builtin_add_overflow(number, (uint64_t)(fraction * (double)unit->ns + 1e-6), &number) ||
         __builtin_add_overflow(*total, number, total) || *total > (uint64_t)1 << 63)
-        goto invalid;
+        return fail_go(err, "invalid", whole);
     return true;
-invalid:
-    return fail_go(err, "invalid", S(""), whole);
 }
 
 static bool dur_parse_units(str s, size_t unit_count, dur_ns *ret, struct err *err)
@@ -152,13 +128,12 @@ static bool dur_parse_units(str s, size_t unit_count, dur_ns *ret, struct err *e
         return true;
     }
     uint64_t total = 0;
-    bool is_good = s.n > 0;
-    while (is_good && s.n > 0) {
+    do {
         if (!take_go_part(&s, unit_count, whole, &total, err))
             return false;
-    }
-    if (!is_good || total > (uint64_t)INT64_MAX + is_negative)
-        return fail_go(err, "invalid", S(""), whole);
+    } while (s.n > 0);
+    if (total > (uint64_t)INT64_MAX + is_negative)
+        return fail_go(err, "invalid", whole);
     *ret = is_negative ? (dur_ns)(0 - total) : (dur_ns)total;
     return true;
 }
@@ -334,4 +309,11 @@ bool dur_parse_vm(str s, dur_ns *ret, struct err *err)
                        STR(s));
     *ret = ms * DUR_MS(1);
     return true;
+}
+
+struct short_text dur_text(dur_ns d)
+{
+    struct short_text text = {0};
+    buf_put_dur_go(&BUF_OF_TEXT(text), d);
+    return text;
 }

@@ -24,7 +24,7 @@ bool addr_parse_ip(str text, struct addr *ret)
 {
     char c[INET6_ADDRSTRLEN];
     struct addr a = {0};
-    if (text.n >= sizeof(c))
+    if (text.n >= sizeof(c) || str_find(text, '\0') != STR_NONE)
         return false;
     memcpy(c, text.p, text.n);
     c[text.n] = '\0';
@@ -69,6 +69,29 @@ void buf_put_addr(struct buf *b, const struct addr *a)
         buf_put_c(b, ']');
     buf_put_c(b, ':');
     buf_put_u64(b, a->port);
+}
+
+struct short_text ip_text(const struct addr *a)
+{
+    struct short_text text = {0};
+    buf_put_ip(&BUF_OF_TEXT(text), a);
+    return text;
+}
+
+struct short_text addr_text(const struct addr *a)
+{
+    struct short_text text = {0};
+    buf_put_addr(&BUF_OF_TEXT(text), a);
+    return text;
+}
+
+bool addr_is_in_network(const struct addr *a, const struct addr *network, uint64_t bits)
+{
+    if (a->ip_bytes != network->ip_bytes || bits > a->ip_bytes * 8ULL)
+        return false;
+    size_t whole = bits / 8, rest = bits % 8;
+    return memcmp(a->ip, network->ip, whole) == 0 &&
+           (rest == 0 || ((a->ip[whole] ^ network->ip[whole]) >> (8 - rest)) == 0);
 }
 
 bool addr_is_unspecified(const struct addr *a)

@@ -15,6 +15,12 @@ bool addr_parse_ip(str text, struct addr *ret);          // "10.0.0.1" or "fd00:
 bool addr_parse(str text, struct addr *ret);             // "10.0.0.1:9094" or "[fd00::1]:9094"
 void buf_put_ip(struct buf *b, const struct addr *a);
 void buf_put_addr(struct buf *b, const struct addr *a); // ip:port, with an IPv6 address in brackets
+// The same two texts, for the arguments of a call: addr_text(&a).c.
+struct short_text ip_text(const struct addr *a);
+struct short_text addr_text(const struct addr *a);
+
+// Returns whether the first `bits` bits are those of `network`.
+bool addr_is_in_network(const struct addr *a, const struct addr *network, uint64_t bits);
 bool addr_is_unspecified(const struct addr *a);
 bool addr_is_loopback(const struct addr *a);
 struct addr addr_normal(struct addr a); // ::ffff:10.0.0.1 becomes 10.0.0.1

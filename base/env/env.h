@@ -74,6 +74,14 @@ static inline void env_timer_after(struct env *e, struct timer *t, dur_ns delay)
     e->ops->timer_set(e, t, add_saturated(e->ops->mono(e), delay));
 }
 
+// Initialises a timer that is not set, and sets it.
+static inline void env_timer_start(struct env *e, struct timer *t, dur_ns delay, timer_fn *on_fire,
+                                   void *owner)
+{
+    timer_init(t, on_fire, owner);
+    env_timer_after(e, t, delay);
+}
+
 // Does nothing if the timer is not set.
 static inline void env_timer_cancel(struct env *e, struct timer *t)
 {

@@ -19,3 +19,13 @@ size_t http_header_drop(struct http_header *headers, size_t count, str name)
     }
     return kept;
 }
+
+struct http_header *http_headers_copy(const struct http_header *headers, size_t count,
+                                      struct arena *mem)
+{
+    struct http_header *copy = arena_array(mem, struct http_header, count + 1);
+    for (size_t i = 0; i < count; i++)
+        copy[i] =
+            (struct http_header){arena_str(mem, headers[i].name), arena_str(mem, headers[i].value)};
+    return copy;
+}

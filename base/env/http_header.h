@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // http_header.h: a header of an HTTP request or response.
 #pragma once
+#include "base/core/arena.h"
 #include "base/core/str.h"
 
 struct http_header {
@@ -11,3 +12,7 @@ struct http_header {
 str http_header_find(const struct http_header *headers, size_t count, str name);
 // Removes every header of that name, ignoring case. Returns the new count.
 size_t http_header_drop(struct http_header *headers, size_t count, str name);
+
+// Copies the headers and their texts. The array has room for one more header.
+struct http_header *http_headers_copy(const struct http_header *headers, size_t count,
+                                      struct arena *mem);

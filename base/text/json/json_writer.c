@@ -2,6 +2,7 @@
 #include "base/text/json/json_writer.h"
 
 #include <math.h>
+#include <stdio.h>
 
 #include "base/core/utf8.h"
 #include "base/text/bytes16.h"
@@ -259,10 +260,22 @@ void json_member_u64(struct json_writer *w, const char *key, uint64_t value)
     json_put_u64(w, value);
 }
 
+void json_member_id(struct json_writer *w, const char *key, uint64_t id)
+{
+    char text[24];
+    int n = snprintf(text, sizeof(text), "%llu", (unsigned long long)id);
+    json_member_str(w, key, str_from(text, (size_t)n));
+}
+
 void json_member_f64(struct json_writer *w, const char *key, double value)
 {
     json_put_key(w, str_c(key));
     json_put_f64(w, value);
+}
+
+void json_member_seconds(struct json_writer *w, const char *key, dur_ns d)
+{
+    json_member_f64(w, key, dur_to_seconds(d));
 }
 
 void json_member_time(struct json_writer *w, const char *key, time_ns t, int32_t offset_s)

@@ -40,7 +40,9 @@ void json_member_str(struct json_writer *w, const char *key, str value);
 void json_member_bool(struct json_writer *w, const char *key, bool value);
 void json_member_i64(struct json_writer *w, const char *key, int64_t value);
 void json_member_u64(struct json_writer *w, const char *key, uint64_t value);
+void json_member_id(struct json_writer *w, const char *key, uint64_t id); // as a string of digits
 void json_member_f64(struct json_writer *w, const char *key, double value);
+void json_member_seconds(struct json_writer *w, const char *key, dur_ns d);
 void json_member_time(struct json_writer *w, const char *key, time_ns t, int32_t offset_s);
 void json_member_raw(struct json_writer *w, const char *key, str text);
 // Omits the member if the value is empty.

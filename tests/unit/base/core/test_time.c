@@ -136,9 +136,8 @@ static void flag_durations_are_checked(void **state)
     check_err(&err, "time: missing unit in duration \"5\"");
     assert_false(dur_parse_go(S(""), &d, &err));
     check_err(&err, "time: invalid duration \"\"");
-    assert_false(dur_parse_go(S("5\"é\n"), &d, &err)); // package time escapes bytes
-    check_err(&err,
-              "time: unknown unit \"\\\"\\xc3\\xa9\\x0a\" in duration \"5\\\"\\xc3\\xa9\\x0a\"");
+    assert_false(dur_parse_go(S("5\"é\n"), &d, &err));
+    check_err(&err, "time: unknown unit \"\\\"é\\n\" in duration \"5\\\"é\\n\"");
     assert_false(dur_parse_go(S("."), &d, &err));
     assert_false(dur_parse_go(S("9999999h"), &d, &err));
     assert_true(dur_parse_kingpin(S("1w2d"), &d, &err) && d == DUR_DAYS(9));
