@@ -22,6 +22,11 @@ bool flags_parse_command(const struct flags *f, int argc, char *const *argv, str
     return flags_parse_kingpin(f, argc, argv, mem, ret, NULL, err);
 }
 
+int flag_cmp_items(const void *a, const void *b)
+{
+    return strcmp(((const struct flag *)a)->name, ((const struct flag *)b)->name);
+}
+
 // ---- lists ---------------------------------------------------------------------------------
 
 str flag_strs_at(const struct flag_strs *list, size_t index)
@@ -44,9 +49,7 @@ static void put_items(const struct flag_strs *list, struct buf *out)
 {
     for (size_t i = 0; i < list->count; i++) {
         str item = list->items[i];
-        bool needs_quotes = false;
-        for (size_t k = 0; k < item.n; k++)
-            needs_quotes |= char_is_one_of(item.p[k], ",'\"{[(\n");
+        bool needs_quotes = str_find_any(item, 0, ",'\"{[(\n") != STR_NONE;
         if (i)
             buf_put_c(out, ',');
         if (needs_quotes)

@@ -155,3 +155,5 @@ void flag_value_text(const struct flag *flag, struct buf *out);
 
 // Expands %{NAME} from the environment, recursively. An unknown name is left as it is.
 void flags_expand_env(const struct flags *f, str text, struct buf *out);
+
+int flag_cmp_items(const void *a, const void *b); // by name, for qsort of an array of flags

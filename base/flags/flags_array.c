@@ -30,16 +30,7 @@ static bool is_escaped(str s, size_t at) // true after an odd number of backslas
 
 static char closer_of(char c)
 {
-    switch (c) {
-    case '[':
-        return ']';
-    case '{':
-        return '}';
-    case '(':
-        return ')';
-    default:
-        return '\0';
-    }
+    return str_at(S("]})"), str_find(S("[{("), c));
 }
 
 #define BRACKET_DEPTH_MAX 64
@@ -103,21 +94,16 @@ static bool unquote(str inside, struct buf *out)
     return true;
 }
 
-static str drop_escapes(str inside, char quote, struct arena *mem)
+// Removes each backslash that precedes c.
+static str unescaped(str s, char c, struct arena *mem)
 {
     defer(buf_done) struct buf text = {0};
-    for (size_t at = 0; at < inside.n; at++) { // unescape quotes first, and \\ in a second pass
-        if (inside.p[at] == '\\' && at + 1 < inside.n && inside.p[at + 1] == quote)
+    for (size_t at = 0; at < s.n; at++) {
+        if (s.p[at] == '\\' && str_at(s, at + 1) == c)
             at++;
-        buf_put_c(&text, inside.p[at]);
+        buf_put_c(&text, s.p[at]);
     }
-    defer(buf_done) struct buf plain = {0};
-    for (size_t at = 0; at < text.n; at++) {
-        if (text.p[at] == '\\' && at + 1 < text.n && text.p[at + 1] == '\\')
-            at++;
-        buf_put_c(&plain, text.p[at]);
-    }
-    return arena_str(mem, buf_str(&plain));
+    return arena_str(mem, buf_str(&text));
 }
 
 static str unquote_item(str item, struct arena *mem)
@@ -125,12 +111,10 @@ static str unquote_item(str item, struct arena *mem)
     if (item.n < 2 || item.p[0] != item.p[item.n - 1] || (item.p[0] != '"' && item.p[0] != '\''))
         return arena_str(mem, item);
     str inside = str_slice(item, 1, item.n - 1);
-    if (item.p[0] == '\'')
-        return drop_escapes(inside, '\'', mem);
     defer(buf_done) struct buf text = {0};
-    if (unquote(inside, &text))
+    if (item.p[0] == '"' && unquote(inside, &text))
         return arena_str(mem, buf_str(&text));
-    return drop_escapes(inside, '"', mem);
+    return unescaped(unescaped(inside, item.p[0], mem), '\\', mem);
 }
 
 // An empty value gives one empty item, and a leading, trailing or double comma gives one too.

@@ -430,10 +430,8 @@ static void propose_commands(struct proposals *p, const struct flags_command *it
 
 static void propose_choices(struct proposals *p, const struct flag *flag)
 {
-    for (str rest = str_c(flag->choices), choice; rest.n;) {
-        str_cut(rest, ',', &choice, &rest);
-        propose(p, "", str_trim(choice));
-    }
+    for (str rest = str_c(flag->choices); rest.n;)
+        propose(p, "", str_trim(str_take_until(&rest, ',')));
 }
 
 static void propose_flags(struct proposals *p, const struct flag *items, size_t count)
@@ -444,28 +442,13 @@ static void propose_flags(struct proposals *p, const struct flag *items, size_t 
     }
 }
 
-struct level { // the program's flags and commands, or a chosen command's
-    const struct flag *items;
-    size_t count;
-    const struct flags_command *commands;
-    size_t command_count;
-};
-
-static struct level level_at(const struct flags *f, const struct flags_chosen *chosen, size_t depth)
-{
-    if (depth == 0)
-        return (struct level){f->items, f->count, f->commands, f->command_count};
-    const struct flags_command *c = chosen->path[depth - 1];
-    return (struct level){c->items, c->count, c->commands, c->command_count};
-}
-
 // Returns the flag that a word such as --output or -o names, or NULL.
 static const struct flag *find_flag(const struct flags *f, const struct flags_chosen *chosen,
                                     str word)
 {
     bool is_long = str_starts(word, S("--"));
     for (size_t d = chosen->depth + 1; d-- > 0 && str_starts(word, S("-"));) {
-        struct level level = level_at(f, chosen, d);
+        struct flags_command level = flags_level(f, chosen, d);
         for (size_t i = 0; i < level.count; i++) {
             const struct flag *flag = &level.items[i];
             if (is_long ? str_eq(str_c(flag->name), str_skip(word, 2))
@@ -495,7 +478,7 @@ static void propose_next(struct proposals *p, const struct flags *f,
     if (chosen->depth && has_argument(chosen->path[chosen->depth - 1]))
         return;
     for (size_t d = chosen->named_depth; d <= chosen->depth; d++) {
-        struct level level = level_at(f, chosen, d);
+        struct flags_command level = flags_level(f, chosen, d);
         propose_commands(p, level.commands, level.command_count);
     }
 }
@@ -509,7 +492,7 @@ void flags_complete(const struct flags *f, const struct flags_chosen *chosen, in
     const struct flag *flag = find_flag(f, chosen, word);
     if (str_starts(word, S("-")) && !flag) {
         for (size_t d = chosen->depth + 1; d-- > 0;) {
-            struct level level = level_at(f, chosen, d);
+            struct flags_command level = flags_level(f, chosen, d);
             propose_flags(&p, level.items, level.count);
         }
         return;

@@ -36,29 +36,26 @@ static const struct flag *find_flag(const struct go_parser *p, str name)
     return NULL;
 }
 
-static bool value_error(struct go_parser *p, const struct flag *flag, str value,
-                        const struct err *why)
+static void note_given(struct go_parser *p, const struct flag *flag)
 {
-    if (flag->type == FLAG_BOOL)
-        return err_set(p->err, ERR_SYNTAX, "invalid boolean value \"%.*s\" for -%s: %.*s",
-                       STR(value), flag->name, STR(err_str(why)));
-    return err_set(p->err, ERR_SYNTAX, "invalid value \"%.*s\" for flag -%s: %.*s", STR(value),
-                   flag->name, STR(err_str(why)));
+    p->is_given[flag - p->f->items] = true;
+    if (flag->is_set)
+        *flag->is_set = true;
 }
 
 static bool set_flag(struct go_parser *p, const struct flag *flag, str value)
 {
     struct err why = ERR_INIT;
     if (!flag_set(p->f->style, flag, value, p->mem, &why))
-        return value_error(p, flag, value, &why);
+        return err_set(p->err, ERR_SYNTAX, "invalid %svalue \"%.*s\" for %s-%s: %.*s",
+                       flag->type == FLAG_BOOL ? "boolean " : "", STR(value),
+                       flag->type == FLAG_BOOL ? "" : "flag ", flag->name, STR(err_str(&why)));
     if (flag->given) {
         if (!p->is_given[flag - p->f->items])
             *flag->given = (struct flag_strs){.items = arena_array(p->mem, str, p->count)};
         flag->given->items[flag->given->count++] = value;
     }
-    p->is_given[flag - p->f->items] = true;
-    if (flag->is_set)
-        *flag->is_set = true;
+    note_given(p, flag);
     return true;
 }
 
@@ -131,15 +128,12 @@ static bool set_from_env(struct go_parser *p, const struct flag *flag)
     flags_expand_env(p->f, str_c(raw), &text);
     str value = arena_str(p->mem, buf_str(&text));
     struct err why = ERR_INIT;
-    if (flag_set(p->f->style, flag, value, p->mem, &why)) {
-        p->is_given[flag - p->f->items] = true;
-        if (flag->is_set)
-            *flag->is_set = true;
-        return true;
-    }
-    return err_set(p->err, ERR_INVALID,
-                   "cannot set flag %s to \"%.*s\", which is read from env var \"%.*s\": %.*s",
-                   flag->name, STR(value), STR(name), STR(err_str(&why)));
+    if (!flag_set(p->f->style, flag, value, p->mem, &why))
+        return err_set(p->err, ERR_INVALID,
+                       "cannot set flag %s to \"%.*s\", which is read from env var \"%.*s\": %.*s",
+                       flag->name, STR(value), STR(name), STR(err_str(&why)));
+    note_given(p, flag);
+    return true;
 }
 
 static bool set_rest(struct go_parser *p)

@@ -88,15 +88,17 @@ static void put_rows(struct buf *out, const struct row *rows, size_t count)
 
 // ---- kingpin -------------------------------------------------------------------------------
 
-static void put_placeholder(struct buf *out, const struct flag *flag)
+static void put_long_form(struct buf *out, const struct flag *flag)
 {
+    buf_printf(out, flag_is_switch(flag) ? "--[no-]%s" : "--%s=", flag->name);
+    if (flag_is_switch(flag))
+        return;
     if (flag->placeholder) {
         buf_put(out, str_c(flag->placeholder));
+    } else if (flag->default_text && flag->type == FLAG_STR) {
+        buf_put_quoted_by(out, str_c(flag->default_text), rune_is_visible);
     } else if (flag->default_text) {
-        if (flag->type == FLAG_STR)
-            buf_put_quoted_by(out, str_c(flag->default_text), rune_is_visible);
-        else
-            buf_put(out, str_c(flag->default_text));
+        buf_put(out, str_c(flag->default_text));
     } else {
         for (const char *c = flag->name; *c; c++)
             buf_put_c(out, (char)(char_is_lower(*c) ? *c - 'a' + 'A' : *c));
@@ -109,29 +111,20 @@ void flag_put_usage(struct buf *out, const struct flag *flag, bool have_short)
         buf_printf(out, "-%c, ", flag->short_name);
     else if (have_short)
         buf_put(out, S("    "));
-    buf_printf(out, "--%s%s", flag_is_switch(flag) ? "[no-]" : "", flag->name);
-    if (!flag_is_switch(flag)) {
-        buf_put_c(out, '=');
-        put_placeholder(out, flag);
-    }
+    put_long_form(out, flag);
     if (flag_is_list(flag))
         buf_put(out, S(" ..."));
 }
 
-struct table {
-    const struct flag *items;
-    size_t count;
-};
-
 // Writes the rows of the visible flags. Returns false if there are none.
-static bool put_flag_rows(struct buf *out, const struct table *tables, size_t table_count)
+static bool put_flag_rows(struct buf *out, const struct flags_command *tables, size_t table_count)
 {
     bool have_short = false;
     size_t total = 0;
     for (size_t t = 0; t < table_count; t++)
         for (size_t i = 0; i < tables[t].count; i++, total++)
             have_short |= tables[t].items[i].short_name != 0;
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct row *rows = arena_array(&mem, struct row, total);
     size_t count = 0;
     for (size_t t = 0; t < table_count; t++)
@@ -144,35 +137,20 @@ static bool put_flag_rows(struct buf *out, const struct table *tables, size_t ta
             rows[count++] = (struct row){arena_str(&mem, buf_str(&left)), str_c(flag->help)};
         }
     put_rows(out, rows, count);
-    arena_done(&mem);
     return count > 0;
 }
 
 // Writes the required flags by name, and "[<flags>]" if there are others besides the help switches.
 static void put_flag_summary(struct buf *out, const struct flag *items, size_t count)
 {
-    static const char *const UNCOUNTED[] = {"help",
-                                            "help-long",
-                                            "help-man",
-                                            "completion-bash",
-                                            "completion-script-bash",
-                                            "completion-script-zsh",
-                                            "completion-script-fish"};
     size_t counted = 0, required = 0;
     for (size_t i = 0; i < count; i++) {
-        bool is_counted = true;
-        for (size_t k = 0; k < ARRAY_LEN(UNCOUNTED); k++)
-            is_counted &= strcmp(items[i].name, UNCOUNTED[k]) != 0;
-        counted += is_counted;
+        counted += !str_is_one_of(str_c(items[i].name), FLAGS_HELP_SWITCHES " completion-bash");
         if (!items[i].is_required)
             continue;
         required++;
         buf_put_c(out, ' ');
-        buf_printf(out, "--%s%s", flag_is_switch(&items[i]) ? "[no-]" : "", items[i].name);
-        if (!flag_is_switch(&items[i])) {
-            buf_put_c(out, '=');
-            put_placeholder(out, &items[i]);
-        }
+        put_long_form(out, &items[i]);
     }
     if (counted != required)
         buf_put(out, S(" [<flags>]"));
@@ -191,8 +169,7 @@ void flag_put_command_usage(struct buf *out, const struct flags_command *c)
 static void put_indented(struct buf *out, str text)
 {
     while (text.n) {
-        str line;
-        str_cut(text, '\n', &line, &text);
+        str line = str_take_until(&text, '\n');
         buf_put_fill(out, ' ', GAP);
         buf_put(out, line);
         buf_put_c(out, '\n');
@@ -223,7 +200,7 @@ static void put_commands(struct buf *out, const struct flags_command *items, siz
         put_wrapped(out, str_c(c->help), 4);
         buf_put_c(out, '\n');
         defer(buf_done) struct buf flags = {0};
-        if (is_long && put_flag_rows(&flags, &(struct table){c->items, c->count}, 1)) {
+        if (is_long && put_flag_rows(&flags, c, 1)) {
             put_indented(out, buf_str(&flags));
             buf_put_c(out, '\n');
         }
@@ -234,7 +211,7 @@ static void put_args(struct buf *out, const struct flags_command *c)
 {
     if (c->arg_count == 0)
         return;
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct row *rows = arena_array(&mem, struct row, c->arg_count);
     for (size_t i = 0; i < c->arg_count; i++) {
         const struct flags_arg *arg = &c->args[i];
@@ -244,78 +221,53 @@ static void put_args(struct buf *out, const struct flags_command *c)
     buf_put(out, S("Args:\n"));
     put_rows(out, rows, c->arg_count);
     buf_put_c(out, '\n');
-    arena_done(&mem);
 }
 
 static void put_kingpin(const struct flags *f, const struct flags_chosen *chosen, bool is_long,
                         struct buf *out)
 {
     size_t depth = chosen ? chosen->depth : 0;
-    const struct flags_command *last = depth ? chosen->path[depth - 1] : NULL;
-    struct table tables[FLAGS_COMMAND_DEPTH_MAX + 1] = {{f->items, f->count}};
-    buf_printf(out, "usage: %s", f->program);
-    for (size_t i = 0; i < depth; i++) {
-        buf_printf(out, " %s", chosen->path[i]->name);
-        tables[i + 1] = (struct table){chosen->path[i]->items, chosen->path[i]->count};
+    struct flags_command levels[FLAGS_COMMAND_DEPTH_MAX + 1];
+    const struct flags_command *last = &levels[depth];
+    buf_put(out, S("usage:"));
+    for (size_t i = 0; i <= depth; i++) {
+        levels[i] = flags_level(f, chosen, i);
+        buf_printf(out, " %s", levels[i].name);
     }
-    if (last)
-        flag_put_command_usage(out, last);
-    else
-        put_flag_summary(out, f->items, f->count);
-    size_t command_count = last ? last->command_count : f->command_count;
-    const struct flags_command *commands = last ? last->commands : f->commands;
-    if (command_count)
+    flag_put_command_usage(out, last);
+    if (last->command_count)
         buf_put(out, S(" <command> [<args> ...]"));
     buf_put(out, S("\n\n"));
-    str about = str_c(last ? last->help : f->about);
+
+    str about = str_c(last->help);
     if (about.n) {
         put_paragraphs(out, about);
         buf_put_c(out, '\n');
     }
     buf_put(out, S("Flags:\n"));
-    put_flag_rows(out, tables, depth + 1);
+    put_flag_rows(out, levels, depth + 1);
     buf_put_c(out, '\n');
-    if (last)
-        put_args(out, last);
-    if (!command_count)
+    put_args(out, last);
+    if (!last->command_count)
         return;
-    buf_put(out, last ? S("Subcommands:\n") : S("Commands:\n"));
+
+    buf_put(out, depth ? S("Subcommands:\n") : S("Commands:\n"));
     defer(buf_done) struct buf parents = {0};
-    for (size_t i = 0; i < depth; i++)
-        buf_printf(&parents, "%s ", chosen->path[i]->name);
-    put_commands(out, commands, command_count, buf_str(&parents), is_long);
+    for (size_t i = 1; i <= depth; i++)
+        buf_printf(&parents, "%s ", levels[i].name);
+    put_commands(out, last->commands, last->command_count, buf_str(&parents), is_long);
 }
 
 // ---- Go ------------------------------------------------------------------------------------
 
 static const char *go_type_name(const struct flag *flag)
 {
-    switch (flag->type) {
-    case FLAG_BOOL:
-        return "";
-    case FLAG_STR:
-    case FLAG_ENUM:
-        return "string";
-    case FLAG_INT:
-        return "int";
-    case FLAG_UINT:
-        return "uint";
-    case FLAG_FLOAT:
-        return "float";
-    case FLAG_DUR:
-        return "duration";
-    case FLAG_BYTES:
-        return "size";
-    case FLAG_STRS:
-    case FLAG_BOOLS:
-    case FLAG_INTS:
-    case FLAG_DURS:
-    case FLAG_SIZES:
-        return "array";
-    case FLAG_CUSTOM:
-        return "value";
-    }
-    return "value";
+    static const char *const NAMES[] = {
+        [FLAG_BOOL] = "",        [FLAG_STR] = "string", [FLAG_ENUM] = "string",
+        [FLAG_INT] = "int",      [FLAG_UINT] = "uint",  [FLAG_FLOAT] = "float",
+        [FLAG_DUR] = "duration", [FLAG_BYTES] = "size", [FLAG_CUSTOM] = "value",
+    };
+    return flag_is_list(flag) ? "array" : NAMES[flag->type];
 }
 
 #define LIST_HINT "\nA list: repeat the flag, or write a,b."
@@ -398,24 +350,17 @@ static void put_go_flag(struct buf *out, const struct flag *flag)
     buf_put_c(out, '\n');
 }
 
-static int compare_flags(const void *a, const void *b)
-{
-    return strcmp((*(const struct flag *const *)a)->name, (*(const struct flag *const *)b)->name);
-}
-
 static void put_go(const struct flags *f, struct buf *out)
 {
-    const struct flag **sorted = mem_array(const struct flag *, MAX(f->count, 1));
-    size_t count = 0;
-    for (size_t i = 0; i < f->count; i++)
-        if (!f->items[i].is_hidden)
-            sorted[count++] = &f->items[i];
-    qsort(sorted, count, sizeof(const struct flag *), compare_flags);
+    defer(arena_done) struct arena mem = {0};
+    struct flag *sorted = arena_copy(&mem, f->items, f->count);
+    qsort(sorted, f->count, sizeof(*sorted), flag_cmp_items);
     buf_put(out, str_c(f->about));
     buf_put_c(out, '\n');
-    for (size_t i = 0; i < count; i++)
-        put_go_flag(out, sorted[i]);
-    mem_free(sorted);
+    for (size_t i = 0; i < f->count; i++) {
+        if (!sorted[i].is_hidden)
+            put_go_flag(out, &sorted[i]);
+    }
 }
 
 void flags_help(const struct flags *f, struct buf *out)

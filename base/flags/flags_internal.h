@@ -3,6 +3,10 @@
 #pragma once
 #include "base/flags/flags.h"
 
+// The switches that only print information about the program.
+#define FLAGS_HELP_SWITCHES                                                                        \
+    "help help-long help-man completion-script-bash completion-script-zsh completion-script-fish"
+
 static inline bool flag_is_switch(const struct flag *flag)
 {
     return flag->type == FLAG_BOOL || flag->type == FLAG_BOOLS;
@@ -12,6 +16,20 @@ static inline bool flag_is_list(const struct flag *flag)
 {
     return flag->type == FLAG_STRS || flag->type == FLAG_BOOLS || flag->type == FLAG_INTS ||
            flag->type == FLAG_DURS || flag->type == FLAG_SIZES;
+}
+
+// Returns the command that was chosen at this depth, from 1. The program itself is at depth 0.
+static inline struct flags_command flags_level(const struct flags *f,
+                                               const struct flags_chosen *chosen, size_t depth)
+{
+    if (depth > 0)
+        return *chosen->path[depth - 1];
+    return (struct flags_command){.name = f->program,
+                                  .help = f->about,
+                                  .items = f->items,
+                                  .count = f->count,
+                                  .commands = f->commands,
+                                  .command_count = f->command_count};
 }
 
 // Empties a list and clears is_set, so that a second parse does not accumulate values.

@@ -46,8 +46,7 @@ static void push_lines(struct parser *p, str text)
 {
     struct flag_strs lines = {0};
     while (text.n) {
-        str line;
-        str_cut(text, '\n', &line, &text);
+        str line = str_take_until(&text, '\n');
         line = str_trim(line);
         if (line.n && line.p[0] != '#')
             flag_strs_add(&lines, line, p->mem);
@@ -69,24 +68,18 @@ static bool push_file(struct parser *p, str path)
     return true;
 }
 
-static const struct flag *find_in(const struct flag *items, size_t count, str name, bool is_short)
-{
-    for (size_t i = 0; i < count; i++) {
-        const struct flag *flag = &items[i];
-        if (is_short ? flag->short_name && name.n == 1 && name.p[0] == flag->short_name
-                     : str_eq(str_c(flag->name), name))
-            return flag;
-    }
-    return NULL;
-}
-
 // Flags of inner commands hide those of outer ones.
 static const struct flag *find_flag(const struct parser *p, str name, bool is_short)
 {
-    const struct flag *found = NULL;
-    for (size_t i = p->chosen->depth; i-- > 0 && !found;)
-        found = find_in(p->chosen->path[i]->items, p->chosen->path[i]->count, name, is_short);
-    return found ? found : find_in(p->f->items, p->f->count, name, is_short);
+    for (size_t depth = p->chosen->depth + 1; depth-- > 0;) {
+        struct flags_command c = flags_level(p->f, p->chosen, depth);
+        for (const struct flag *flag = c.items; c.count-- > 0; flag++) {
+            if (is_short ? flag->short_name && name.n == 1 && name.p[0] == flag->short_name
+                         : str_eq(str_c(flag->name), name))
+                return flag;
+        }
+    }
+    return NULL;
 }
 
 // Reads -x, -xVALUE or joined switches. The text after the first letter becomes the next token.
@@ -179,21 +172,6 @@ static bool has_switch(const struct parser *p, str name)
     return false;
 }
 
-// Returns true for the switches that only print information about the program.
-static bool is_help(str name)
-{
-    static const char *const NAMES[] = {"help",
-                                        "help-long",
-                                        "help-man",
-                                        "completion-script-bash",
-                                        "completion-script-zsh",
-                                        "completion-script-fish"};
-    for (size_t i = 0; i < ARRAY_LEN(NAMES); i++)
-        if (str_eq(name, str_c(NAMES[i])))
-            return true;
-    return false;
-}
-
 static bool parse_flag(struct parser *p, struct token t)
 {
     bool is_inverted = false;
@@ -216,7 +194,7 @@ static bool parse_flag(struct parser *p, struct token t)
         value = next.text;
         advance(p);
     }
-    if (is_help(str_c(flag->name)))
+    if (str_is_one_of(str_c(flag->name), FLAGS_HELP_SWITCHES))
         p->chosen->wants_help = true;
     vec_push(&p->elements, (struct element){.flag = flag, .value = value});
     return true;
@@ -224,34 +202,28 @@ static bool parse_flag(struct parser *p, struct token t)
 
 // ---- commands ------------------------------------------------------------------------------
 
-struct commands {
-    const struct flags_command *items;
-    size_t count;
-};
-
-static struct commands current_commands(const struct parser *p)
+static struct flags_command innermost(const struct parser *p)
 {
-    if (p->chosen->depth == 0)
-        return (struct commands){p->f->commands, p->f->command_count};
-    const struct flags_command *last = p->chosen->path[p->chosen->depth - 1];
-    return (struct commands){last->commands, last->command_count};
+    return flags_level(p->f, p->chosen, p->chosen->depth);
 }
 
-static const struct flags_command *find_command(struct commands c, str name)
+static const struct flags_command *find_command(const struct parser *p, str name)
 {
-    for (size_t i = 0; i < c.count; i++)
-        if (str_eq(str_c(c.items[i].name), name))
-            return &c.items[i];
+    struct flags_command c = innermost(p);
+    for (size_t i = 0; i < c.command_count; i++)
+        if (str_eq(str_c(c.commands[i].name), name))
+            return &c.commands[i];
     return NULL;
 }
 
 // Returns the default subcommand, or NULL. With --help it returns NULL, so that the help describes
 // only the command that was typed.
-static const struct flags_command *default_command(const struct parser *p, struct commands c)
+static const struct flags_command *default_command(const struct parser *p)
 {
-    for (size_t i = 0; i < c.count && !p->chosen->wants_help; i++)
-        if (c.items[i].is_default)
-            return &c.items[i];
+    struct flags_command c = innermost(p);
+    for (size_t i = 0; i < c.command_count && !p->chosen->wants_help; i++)
+        if (c.commands[i].is_default)
+            return &c.commands[i];
     return NULL;
 }
 
@@ -268,19 +240,13 @@ static void choose(struct parser *p, const struct flags_command *c)
         p->chosen->wants_help = true;
 }
 
-static bool unexpected(struct parser *p, struct token t)
-{
-    static const char *const DASHES[] = {"", "--", "-", ""};
-    return err_set(p->err, ERR_SYNTAX, "unexpected %s%.*s", DASHES[t.kind], STR(t.text));
-}
-
 // A positional argument: a command's name, or a value for the innermost command.
 static bool parse_arg(struct parser *p, struct token t, struct flag_strs *ret_args)
 {
-    struct commands c = current_commands(p);
-    if (c.count) {
-        const struct flags_command *named = find_command(c, t.text);
-        const struct flags_command *command = named ? named : default_command(p, c);
+    struct flags_command last = innermost(p);
+    if (last.command_count) {
+        const struct flags_command *named = find_command(p, t.text);
+        const struct flags_command *command = named ? named : default_command(p);
         if (!command)
             return err_set(p->err, ERR_SYNTAX, "expected command but got \"%.*s\"", STR(t.text));
         choose(p, command);
@@ -290,17 +256,14 @@ static bool parse_arg(struct parser *p, struct token t, struct flag_strs *ret_ar
         }
         return true;
     }
-    if (p->chosen->depth == 0) {
-        if (!ret_args)
-            return unexpected(p, t);
+    if (p->chosen->depth == 0 && ret_args) {
         flag_strs_add(ret_args, t.text, p->mem);
         advance(p);
         return true;
     }
-    const struct flags_command *last = p->chosen->path[p->chosen->depth - 1];
-    if (p->next_arg == last->arg_count)
-        return unexpected(p, t);
-    const struct flags_arg *arg = &last->args[p->next_arg];
+    if (p->next_arg >= last.arg_count)
+        return err_set(p->err, ERR_SYNTAX, "unexpected %.*s", STR(t.text));
+    const struct flags_arg *arg = &last.args[p->next_arg];
     if (!arg->is_repeated)
         p->next_arg++;
     vec_push(&p->elements, (struct element){.arg = arg, .value = t.text});
@@ -314,7 +277,7 @@ static bool parse_tokens(struct parser *p, struct flag_strs *ret_args)
         struct token t = peek(p);
         switch (t.kind) {
         case TOKEN_END:
-            for (const struct flags_command *c; (c = default_command(p, current_commands(p)));)
+            for (const struct flags_command *c; (c = default_command(p));)
                 choose(p, c);
             return !p->has_file_error;
         case TOKEN_ARG:
@@ -327,7 +290,7 @@ static bool parse_tokens(struct parser *p, struct flag_strs *ret_args)
                 break;
             // An unknown flag may belong to the default command, so retry with that. Do not retry
             // if the flag was known and its value was missing.
-            const struct flags_command *c = default_command(p, current_commands(p));
+            const struct flags_command *c = default_command(p);
             if (!c || !p->has_peeked || peek(p).kind != t.kind || !str_eq(peek(p).text, t.text))
                 return false;
             err_clear(p->err);
@@ -402,13 +365,11 @@ static bool check_required(struct parser *p)
     if (names.n)
         return err_set(p->err, ERR_SYNTAX, "required flag(s) %.*s not provided",
                        STR(buf_str(&names)));
-    if (p->chosen->depth == 0)
-        return true;
-    const struct flags_command *last = p->chosen->path[p->chosen->depth - 1];
-    for (size_t i = 0; i < last->arg_count; i++)
-        if (last->args[i].is_required && last->args[i].to->count == 0)
+    struct flags_command last = innermost(p);
+    for (size_t i = 0; i < last.arg_count; i++)
+        if (last.args[i].is_required && last.args[i].to->count == 0)
             return err_set(p->err, ERR_SYNTAX, "required argument '%s' not provided",
-                           last->args[i].name);
+                           last.args[i].name);
     return true;
 }
 

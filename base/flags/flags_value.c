@@ -7,16 +7,11 @@
 // Why a number did not parse: Go's two reasons.
 enum number_fault { FAULT_NONE, FAULT_SYNTAX, FAULT_RANGE };
 
-static const char *fault_text(enum number_fault fault)
-{
-    return fault == FAULT_RANGE ? "value out of range" : "invalid syntax";
-}
-
 // Sets an error such as `strconv.ParseInt: parsing "x": invalid syntax`.
 static bool number_error(struct err *err, const char *function, str value, enum number_fault fault)
 {
     return err_set(err, ERR_SYNTAX, "strconv.%s: parsing \"%.*s\": %s", function, STR(value),
-                   fault_text(fault));
+                   fault == FAULT_RANGE ? "value out of range" : "invalid syntax");
 }
 
 // Go's flag package has shorter error texts for its built-in types.
@@ -29,17 +24,11 @@ static bool go_flag_error(struct err *err, enum number_fault fault)
 
 static bool parse_bool(str s, bool *ret)
 {
-    static const str TRUE[] = {S_INIT("1"),    S_INIT("t"),    S_INIT("T"),
-                               S_INIT("true"), S_INIT("TRUE"), S_INIT("True")};
-    static const str FALSE[] = {S_INIT("0"),     S_INIT("f"),     S_INIT("F"),
-                                S_INIT("false"), S_INIT("FALSE"), S_INIT("False")};
-    for (size_t i = 0; i < ARRAY_LEN(TRUE); i++) {
-        if (str_eq(s, TRUE[i]) || str_eq(s, FALSE[i])) {
-            *ret = str_eq(s, TRUE[i]);
-            return true;
-        }
-    }
-    return false;
+    bool is_true = str_is_one_of(s, "1 t T true TRUE True");
+    if (!is_true && !str_is_one_of(s, "0 f F false FALSE False"))
+        return false;
+    *ret = is_true;
+    return true;
 }
 
 // Parses like Go's ParseUint with base 0: a prefix selects the base, and underscores may appear
@@ -95,10 +84,7 @@ static enum number_fault parse_decimal(str s, int64_t *ret)
     if (str_to_i64(s, ret))
         return FAULT_NONE;
     size_t from = s.n && (s.p[0] == '-' || s.p[0] == '+');
-    for (size_t i = from; i < s.n; i++)
-        if (s.p[i] < '0' || s.p[i] > '9')
-            return FAULT_SYNTAX;
-    return s.n > from ? FAULT_RANGE : FAULT_SYNTAX;
+    return s.n > from && str_count_digits(s, from) == s.n - from ? FAULT_RANGE : FAULT_SYNTAX;
 }
 
 static enum number_fault parse_float(str s, double *ret)
@@ -222,10 +208,8 @@ static bool add_strs(enum flags_style style, struct flag_strs *to, str value, st
 static bool set_enum(const struct flag *flag, str value, struct err *err)
 {
     defer(buf_done) struct buf names = {0};
-    str rest = str_c(flag->choices), choice;
-    while (rest.n) {
-        str_cut(rest, ',', &choice, &rest);
-        choice = str_trim(choice);
+    for (str rest = str_c(flag->choices); rest.n;) {
+        str choice = str_trim(str_take_until(&rest, ','));
         if (str_eq(choice, value)) {
             *(str *)flag->to = choice;
             return true;
@@ -252,20 +236,13 @@ static enum number_fault parse_kingpin_int(str s, int64_t *ret)
 static bool set_number(enum flags_style style, const struct flag *flag, str value, struct err *err)
 {
     enum number_fault fault;
-    const char *function;
-    if (flag->type == FLAG_INT && style == FLAGS_KINGPIN) {
-        function = "ParseFloat";
-        fault = parse_kingpin_int(value, flag->to);
-    } else if (flag->type == FLAG_INT) {
-        function = "ParseInt";
-        fault = parse_int(value, flag->to);
-    } else if (flag->type == FLAG_UINT) {
-        function = "ParseUint";
+    if (flag->type == FLAG_INT)
+        fault = (style == FLAGS_KINGPIN ? parse_kingpin_int : parse_int)(value, flag->to);
+    else if (flag->type == FLAG_UINT)
         fault = parse_base0(value, flag->to);
-    } else {
-        function = "ParseFloat";
+    else
         fault = parse_float(value, flag->to);
-    }
+    const char *function = flag->type == FLAG_UINT ? "ParseUint" : "ParseFloat";
     if (fault == FAULT_NONE)
         return true;
     return style == FLAGS_GO ? go_flag_error(err, fault)
