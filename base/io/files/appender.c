@@ -78,7 +78,7 @@ static bool file_open(struct appender *a)
     if (a->fd < 0 && errno == EACCES)
         a->fd = replace_by_copy(a);
     if (a->fd < 0)
-        return err_os(&a->err, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno, "open %s", a->path);
+        return err_os(&a->err, file_error_code(errno), errno, "open %s", a->path);
     struct stat st;
     if (fstat(a->fd, &st) != 0)
         return err_os(&a->err, ERR_IO, errno, "stat %s", a->path);
@@ -160,8 +160,7 @@ static void group_start(struct appender *a)
 {
     a->is_busy = true;
     a->is_last = a->is_closing; // no append can follow a close
-    for (struct list *node; (node = list_take_first(&a->waiting)) != NULL;)
-        list_append(&a->writing, node);
+    list_move_all(&a->writing, &a->waiting);
     io_work(&a->env->env, WORK_DISK, group_run, group_done, a);
 }
 

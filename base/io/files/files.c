@@ -47,6 +47,16 @@ static char *path_c(str path)
 
 // ---- reading -------------------------------------------------------------------------------
 
+// Returns the descriptor, or -1.
+static int open_for_reading(str path, struct err *err)
+{
+    defer(char_free_p) char *c = path_c(path);
+    int fd = c ? open(c, O_RDONLY | O_CLOEXEC) : -1;
+    if (fd < 0)
+        err_os(err, file_error_code(errno), errno, "open %.*s", STR(path));
+    return fd;
+}
+
 static bool read_rest(int fd, str path, size_t bytes_max, struct buf *out, struct err *err)
 {
     char piece[16 * 1024];
@@ -68,10 +78,9 @@ static bool read_rest(int fd, str path, size_t bytes_max, struct buf *out, struc
 
 static bool read_whole(str path, size_t bytes_max, struct buf *out, struct err *err)
 {
-    defer(char_free_p) char *c = path_c(path);
-    defer(close_p) int fd = c ? open(c, O_RDONLY | O_CLOEXEC) : -1;
+    defer(close_p) int fd = open_for_reading(path, err);
     if (fd < 0)
-        return err_os(err, file_error_code(errno), errno, "open %.*s", STR(path));
+        return false;
     struct stat st;
     if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && (uint64_t)st.st_size > bytes_max)
         return err_set(err, ERR_LIMIT, "read %.*s: file is larger than %zu bytes", STR(path),
@@ -93,10 +102,9 @@ bool files_try(UNUSED struct env *env, str path, dur_ns wait, struct buf *out, s
 bool files_read_at(UNUSED struct env *env, str path, uint64_t offset, size_t bytes, struct buf *out,
                    struct err *err)
 {
-    defer(char_free_p) char *c = path_c(path);
-    defer(close_p) int fd = c ? open(c, O_RDONLY | O_CLOEXEC) : -1;
+    defer(close_p) int fd = open_for_reading(path, err);
     if (fd < 0)
-        return err_os(err, file_error_code(errno), errno, "open %.*s", STR(path));
+        return false;
     char *to = buf_reserve(out, bytes);
     assert(to);
     for (size_t done = 0; done < bytes;) {

@@ -13,13 +13,8 @@
 
 struct names {
     struct arena *mem;
-    VEC_MEMBERS(str); // on the heap; the strings are in mem
+    VEC_MEMBERS(str); // in mem
 };
-
-static void names_done(struct names *n)
-{
-    vec_done(n);
-}
 
 // In the C locale, '?' and a class match one byte. So that they match a whole character such as
 // "ä", an ASCII pattern is given only the first byte of each character.
@@ -37,19 +32,16 @@ static bool name_matches(const char *pattern, str name)
 
 static bool has_meta(str s)
 {
-    for (size_t i = 0; i < s.n; i++) {
-        if (strchr("*?[\\", s.p[i]) && s.p[i])
-            return true;
-    }
-    return false;
+    return str_find_any(s, 0, "*?[\\") != STR_NONE;
 }
 
 // Call it when an access to `dir`, or to a name in it, has failed.
 static void note_failure(struct names *found, str dir)
 {
     if (errno != ENOENT && errno != ENOTDIR)
-        vec_push(found,
-                 arena_printf(found->mem, "%.*s" GLOB_UNLISTED, STR(path_clean(dir, found->mem))));
+        vec_push_in(
+            found, found->mem,
+            arena_printf(found->mem, "%.*s" GLOB_UNLISTED, STR(path_clean(dir, found->mem))));
 }
 
 // Appends the matching entries of one directory, sorted.
@@ -66,7 +58,7 @@ static void glob_dir(struct names *found, str dir, const char *pattern)
         if (str_eq(name, S(".")) || str_eq(name, S("..")))
             continue;
         if (name_matches(pattern, name) && found->count < GLOB_MATCHES_MAX)
-            vec_push(found, arena_str(found->mem, name));
+            vec_push_in(found, found->mem, arena_str(found->mem, name));
     }
     bool is_cut_short = errno != 0;
     if (is_cut_short) {
@@ -91,17 +83,17 @@ static void glob_into(struct names *found, str pattern)
     if (!has_meta(pattern)) {
         struct stat st;
         if (lstat(arena_c(found->mem, pattern), &st) == 0)
-            vec_push(found, arena_str(found->mem, pattern));
+            vec_push_in(found, found->mem, arena_str(found->mem, pattern));
         else
             note_failure(found, dir);
     } else if (!has_meta(dir)) {
         glob_dir(found, dir, last);
     } else {
-        defer(names_done) struct names dirs = {.mem = found->mem};
+        struct names dirs = {.mem = found->mem};
         glob_into(&dirs, dir); // the recursion ends because `dir` is shorter
         for (size_t i = 0; i < dirs.count; i++) {
             if (str_ends(dirs.items[i], S(GLOB_UNLISTED)))
-                vec_push(found, dirs.items[i]);
+                vec_push_in(found, found->mem, dirs.items[i]);
             else
                 glob_dir(found, dirs.items[i], last);
         }
@@ -113,7 +105,7 @@ static bool put_matches(str pattern, UNUSED size_t bytes_max, struct buf *out,
                         UNUSED struct err *err)
 {
     defer(arena_done) struct arena mem = {0};
-    defer(names_done) struct names found = {.mem = &mem};
+    struct names found = {.mem = &mem};
     if (str_find(pattern, '\0') == STR_NONE)
         glob_into(&found, pattern);
     for (size_t i = 0; i < found.count; i++) {
@@ -128,15 +120,13 @@ bool files_glob(UNUSED struct env *env, str pattern, struct arena *mem, str **re
 {
     if (pattern.n > PATH_MAX)
         return err_set(err, ERR_LIMIT, "pattern is longer than %d bytes", PATH_MAX);
-    defer(names_done) struct names found = {.mem = mem};
+    struct names found = {.mem = mem};
     defer(buf_done) struct buf text = {0};
     if (!io_query_file((struct file_query){put_matches, pattern, 0}, &text, err))
         return false;
     for (str rest = arena_str(mem, buf_str(&text)), path; str_cut(rest, '\0', &path, &rest);)
-        vec_push(&found, path);
-    *ret = arena_array(mem, str, MAX(found.count, 1));
-    if (found.count)
-        memcpy(*ret, found.items, found.count * sizeof(str));
+        vec_push_in(&found, mem, path);
+    *ret = found.items ?: arena_new(mem, str);
     *ret_count = found.count;
     return true;
 }

@@ -2,7 +2,6 @@
 #include "base/io/http_client/http_auth.h"
 
 #include "base/core/alloc.h"
-#include "base/core/hash.h"
 #include "base/core/path.h"
 #include "base/io/http_client/http_client_internal.h"
 #include "base/text/unicode.h"
@@ -37,8 +36,7 @@ static void make_room(struct http_auth *a)
 {
     if (a->map.count < HTTP_FETCHES_MAX)
         return;
-    list_each_safe (node, &a->fetches) {
-        struct auth_fetch *f = list_item(node, struct auth_fetch, link);
+    list_each_item_safe (struct auth_fetch, f, &a->fetches, link) {
         if (f->call || !list_is_empty(&f->waiters))
             continue;
         fetch_free(f);
@@ -90,12 +88,11 @@ static void fetch_end(struct auth_fetch *f)
     fetch_clear_request(f);
     struct list resumed; // a separate list, because a resumed call may wait on this fetch again
     list_init(&resumed);
-    for (struct list *node; (node = list_take_first(&f->waiters)) != NULL;)
-        list_append(&resumed, node);
+    list_move_all(&resumed, &f->waiters);
     for (struct list *node; (node = list_take_first(&resumed)) != NULL;) {
         struct http_call *call = list_item(node, struct http_call, link);
         call->credentials.fetch = NULL;
-        http_call_resume(call);
+        http_call_authorize(call);
     }
 }
 
@@ -136,13 +133,9 @@ static void on_secret(void *owner, const struct http_response *response, const s
                 "unexpected status code when fetching the secret: %d; "
                 "expecting 200",
                 response->status);
-    if (!response || response->status != 200) {
-        auth_fetch_fail(f, HTTP_SECRET_AGE_MAX);
-        return;
-    }
-    buf_clear(&f->value);
-    buf_put(&f->value, response->body);
-    if (buf_accept_text(&f->value, S("the fetched secret"), &f->err))
+    else if (response)
+        buf_set(&f->value, response->body);
+    if (f->err.code == ERR_NONE && buf_accept_text(&f->value, S("the fetched secret"), &f->err))
         auth_fetch_succeed(f, HTTP_SECRET_AGE_MAX);
     else
         auth_fetch_fail(f, HTTP_SECRET_AGE_MAX);
@@ -176,10 +169,18 @@ static enum auth_status fetch_secret(struct http_call *call, str url, const char
     return auth_fetch_wait(f, call);
 }
 
-static void note_if_empty(struct http_call *call, str path, str secret)
+// Reads and trims the file. A failure sets call->err.
+static bool read_secret_file(struct http_call *call, str path, str (*trim)(str), str *ret)
 {
-    if (secret.n == 0)
+    struct http_file *file = http_file_get(&call->client->auth->files, path);
+    bool ok = file->err.code == ERR_NONE;
+    if (!ok)
+        call->err = file->err;
+    *ret = arena_str(&call->mem, trim(buf_str(&file->content)));
+    if (ok && ret->n == 0)
         call->credentials.empty_file = arena_str(&call->mem, path);
+    http_file_unref(file);
+    return ok;
 }
 
 void http_auth_conclude(struct http_call *call)
@@ -204,20 +205,13 @@ enum auth_status auth_secret(struct http_call *call, const struct httpconf_secre
         *ret = str_trim_right_unicode(*ret);
         return status;
     }
-    struct http_file *file = http_file_get(&call->client->auth->files, secret->file);
-    bool ok = file->err.code == ERR_NONE;
-    if (ok) {
-        str text = arena_str(&call->mem, buf_str(&file->content));
-        *ret = is_vm ? str_trim_right_unicode(text) : str_trim_unicode(text);
-        note_if_empty(call, secret->file, *ret);
-    } else {
-        call->err = file->err;
-        if (!is_vm)
-            err_wrap(&call->err, "unable to read file %.*s", STR(secret->file));
-        err_wrap(&call->err, "%s", what);
-    }
-    http_file_unref(file);
-    return ok ? AUTH_READY : AUTH_FAILED;
+    if (read_secret_file(call, secret->file, is_vm ? str_trim_right_unicode : str_trim_unicode,
+                         ret))
+        return AUTH_READY;
+    if (!is_vm)
+        err_wrap(&call->err, "unable to read file %.*s", STR(secret->file));
+    err_wrap(&call->err, "%s", what);
+    return AUTH_FAILED;
 }
 
 // ---- the Authorization header ------------------------------------------------------------------
@@ -263,14 +257,9 @@ static enum auth_status credentials_header(struct http_call *call, str *ret)
                     reading(call, "unable to read authorization credentials",
                             "credentials from `credentials_file`", &conf->credentials),
                     &credentials);
-    if (status != AUTH_READY)
-        return status;
-    struct buf text = {.mem = &call->mem};
-    buf_put(&text, conf->type);
-    buf_put_c(&text, ' ');
-    buf_put(&text, credentials);
-    *ret = str_trim(buf_str(&text));
-    return AUTH_READY;
+    if (status == AUTH_READY)
+        *ret = str_trim(arena_printf(&call->mem, "%.*s %.*s", STR(conf->type), STR(credentials)));
+    return status;
 }
 
 // Computes the value of the Authorization header. *ret stays unset if the request's own header, or
@@ -309,19 +298,8 @@ static enum auth_status authorization(struct http_call *call, str *ret)
 static bool header_value(struct http_call *call, const struct httpconf_header *h, str *ret)
 {
     *ret = h->value.text;
-    if (h->value.file.n == 0)
-        return true;
-    struct http_file *file = http_file_get(&call->client->auth->files, h->value.file);
-    bool ok = file->err.code == ERR_NONE;
-    if (ok) {
-        *ret = arena_str(&call->mem, str_trim_unicode(buf_str(&file->content)));
-        note_if_empty(call, h->value.file, *ret);
-    } else {
-        call->err = file->err;
-        err_wrap(&call->err, "unable to read headers file %.*s", STR(h->value.file));
-    }
-    http_file_unref(file);
-    return ok;
+    return h->value.file.n == 0 || read_secret_file(call, h->value.file, str_trim_unicode, ret) ||
+           err_wrap(&call->err, "unable to read headers file %.*s", STR(h->value.file));
 }
 
 static bool add_headers(struct http_call *call)
@@ -382,8 +360,7 @@ struct http_auth *http_auth_new(struct env_uv *e)
 
 void http_auth_close(struct http_auth *a)
 {
-    list_each (node, &a->fetches) {
-        struct auth_fetch *f = list_item(node, struct auth_fetch, link);
+    list_each_item (struct auth_fetch, f, &a->fetches, link) {
         if (f->call)
             http_client_cancel(take(&f->call));
     }

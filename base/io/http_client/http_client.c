@@ -22,7 +22,6 @@
 
 static struct http_client *client_new(struct env_uv *e);
 static void client_pump(struct http_client *c);
-static void call_authorize(struct http_call *call);
 static void call_take_response(struct http_call *call);
 
 // ---- sockets -------------------------------------------------------------------------------
@@ -291,7 +290,7 @@ static void call_take_response(struct http_call *call)
     if (is_redirect)
         call_enqueue(call);
     else
-        call_authorize(call);
+        http_call_authorize(call);
     client_pump(c);
 }
 
@@ -372,10 +371,10 @@ static int on_curl_socket(CURL *easy, curl_socket_t fd, int what, void *owner,
     struct http_client *c = owner;
     struct http_call *call = NULL; // stays NULL for an idle connection
     curl_easy_getinfo(easy, CURLINFO_PRIVATE, &call);
-    if (call)
+    if (call) {
         call->dial.fd = what == CURL_POLL_REMOVE ? -1 : fd;
-    if (call)
         note_socket(call, call->dial.fd);
+    }
     int events = (what == CURL_POLL_IN || what == CURL_POLL_INOUT ? POLL_READ : 0) |
                  (what == CURL_POLL_OUT || what == CURL_POLL_INOUT ? POLL_WRITE : 0);
     if (!events && socket_state(c, fd) != SOCKET_UNKNOWN)
@@ -400,7 +399,7 @@ static int on_curl_timer(UNUSED CURLM *multi, long timeout_ms, void *owner)
 // ---- starting ------------------------------------------------------------------------------
 
 // Queues the call as soon as it has its credentials.
-static void call_authorize(struct http_call *call)
+void http_call_authorize(struct http_call *call)
 {
     enum auth_status status = call->conf ? http_auth_begin(call) : AUTH_READY;
     switch (status) {
@@ -420,11 +419,6 @@ static void call_authorize(struct http_call *call)
         call_end_later(call);
         return;
     }
-}
-
-void http_call_resume(struct http_call *call)
-{
-    call_authorize(call);
 }
 
 struct http_call *http_client_start(struct env *env, const struct http_request *request,
@@ -459,7 +453,7 @@ struct http_call *http_client_start(struct env *env, const struct http_request *
     if (request->timeout > 0)
         timer_queue_set(&c->env->timers, &call->deadline,
                         add_saturated((mono_ns)uv_hrtime(), request->timeout));
-    call_authorize(call);
+    http_call_authorize(call);
     return call;
 }
 

@@ -73,5 +73,5 @@ struct http_call {
 };
 
 // Continues a call whose token or secret request has ended.
-void http_call_resume(struct http_call *call);
+void http_call_authorize(struct http_call *call);
 void http_client_socket_closed(struct http_client *c, int fd);

@@ -80,8 +80,7 @@ static void set_addresses(struct http_call *call)
     buf_printf(&line, "+%.*s:%u:", STR(host), call->dial.addrs[0].port);
     for (size_t i = 0; i < call->dial.addr_count; i++) {
         bool is_ipv6 = call->dial.addrs[i].ip_bytes == 16;
-        buf_put(&line, i ? S(",") : S(""));
-        buf_put(&line, is_ipv6 ? S("[") : S(""));
+        buf_printf(&line, "%s%s", i ? "," : "", is_ipv6 ? "[" : "");
         buf_put_ip(&line, &call->dial.addrs[i]);
         buf_put(&line, is_ipv6 ? S("]") : S(""));
     }
@@ -229,9 +228,7 @@ static int on_new_socket(void *owner, curl_socket_t fd, UNUSED curlsocktype purp
 static int on_close_socket(void *owner, curl_socket_t fd)
 {
     struct env_uv *e = owner;
-    if (!io_core_env) // the client has already forgotten the idle connections
-        return close(fd);
-    if (e->http)
+    if (io_core_env && e->http) // on a worker, the client has already forgotten the connection
         http_client_socket_closed(e->http, fd);
     return close(fd);
 }

@@ -21,15 +21,14 @@ static void explain_as(struct http_call *call, enum err_detail detail, const cha
 // curl's text lacks the system's reason, and has a duration that differs with every try.
 static void explain_dial(struct http_call *call)
 {
-    char peer[ADDR_TEXT_BYTES];
+    struct short_text peer = addr_text(call->dial.addrs);
     long errnum = 0;
     curl_easy_getinfo(call->transfer.easy, CURLINFO_OS_ERRNO, &errnum);
-    addr_text(call->dial.addrs, peer);
     if (call->transfer.result == CURLE_OPERATION_TIMEDOUT) // curl enforces only the connect timeout
-        err_set(&call->err, ERR_TIMEOUT, "dial tcp %s: i/o timeout", peer);
+        err_set(&call->err, ERR_TIMEOUT, "dial tcp %s: i/o timeout", peer.c);
     else
         err_os(&call->err, ERR_NETWORK, errnum ? (int)errnum : ECONNREFUSED, "dial tcp %s: connect",
-               peer);
+               peer.c);
     if (call->proxy.is_used)
         err_wrap(&call->err, "proxyconnect tcp");
 }

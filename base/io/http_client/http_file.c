@@ -20,16 +20,10 @@ void http_file_unref(struct http_file *file)
     mem_free(file);
 }
 
-static void drop_all(struct http_files *f)
+void http_files_done(struct http_files *f)
 {
     map_each (struct http_file, file, &f->map)
         http_file_unref(file);
-    map_clear(&f->map);
-}
-
-void http_files_done(struct http_files *f)
-{
-    drop_all(f);
     map_done(&f->map);
 }
 
@@ -47,9 +41,8 @@ static struct http_file *file_read(struct http_files *f, uint64_t hash, str path
 static bool is_cut_pem(str text)
 {
     bool is_open = false;
-    for (str line; text.n;) {
-        str_cut(text, '\n', &line, &text);
-        line = str_trim(line);
+    while (text.n) {
+        str line = str_trim(str_take_until(&text, '\n'));
         if (str_starts(line, S("-----BEGIN")))
             is_open = true;
         else if (str_starts(line, S("-----END ")) && str_ends(line, S("-----")))
@@ -92,7 +85,7 @@ struct http_file *http_file_get(struct http_files *f, str path)
         file = file_refresh(f, file);
     if (!file) {
         if (f->map.count >= HTTP_FILES_KEPT)
-            drop_all(f);
+            http_files_done(f);
         file = file_read(f, hash, path);
         map_insert(&f->map, hash, file);
     }

@@ -38,10 +38,9 @@ static void put_claim(struct json_writer *w, const struct httpconf_oauth2 *o, st
 static void put_claims(struct buf *out, struct env *env, const struct httpconf_oauth2 *o)
 {
     int64_t now_s = env_now(env) / DUR_SECONDS(1);
-    struct buf jti = {0}, scope = {0};
+    defer(buf_done) struct buf jti = {0}, scope = {0};
     put_uuid(&jti, env);
-    for (size_t i = 0; i < o->scope_count; i++)
-        buf_printf(&scope, "%s%.*s", i ? " " : "", STR(o->scopes[i]));
+    buf_put_joined(&scope, o->scopes, o->scope_count, " ");
     struct json_writer w = {.out = out, .escape = JSON_ESCAPE_HTML};
     json_object_begin(&w);
     put_claim(&w, o, S("iss"), o->issuer.n ? o->issuer : o->client_id);
@@ -50,19 +49,15 @@ static void put_claims(struct buf *out, struct env *env, const struct httpconf_o
     put_claim(&w, o, S("aud"), o->audience.n ? o->audience : o->token_url);
     if (o->scope_count)
         put_claim(&w, o, S("scope"), buf_str(&scope));
-    if (!is_overridden(o, S("iat"))) {
+    if (!is_overridden(o, S("iat")))
         json_member_i64(&w, "iat", now_s);
-    }
-    if (!is_overridden(o, S("exp"))) {
+    if (!is_overridden(o, S("exp")))
         json_member_i64(&w, "exp", now_s + ASSERTION_LIFE_S);
-    }
     for (size_t i = 0; i < o->claim_count; i++) {
         json_put_key(&w, o->claims[i].name);
         json_put_raw(&w, o->claims[i].value);
     }
     json_object_end(&w);
-    buf_done(&jti);
-    buf_done(&scope);
 }
 
 static bool sign(struct buf *out, str signed_text, const struct httpconf_oauth2 *o, str key_pem,
@@ -95,15 +90,14 @@ static bool sign(struct buf *out, str signed_text, const struct httpconf_oauth2 
 bool jwt_put(struct buf *out, struct env *env, const struct httpconf_oauth2 *o, str key_pem,
              struct err *err)
 {
-    struct buf head = {0}, claims = {0};
+    defer(buf_done) struct buf head = {0}, claims = {0}, signature = {0};
     struct json_writer w = {.out = &head, .escape = JSON_ESCAPE_HTML};
     char algorithm[16];
     snprintf(algorithm, sizeof(algorithm), "RS%u", o->signature_bits ? o->signature_bits : 256);
     json_object_begin(&w);
     json_member_str(&w, "alg", str_c(algorithm));
-    if (o->key_id.n) {
+    if (o->key_id.n)
         json_member_str(&w, "kid", o->key_id);
-    }
     json_member_str(&w, "typ", S("JWT"));
     json_object_end(&w);
     put_claims(&claims, env, o);
@@ -112,12 +106,8 @@ bool jwt_put(struct buf *out, struct env *env, const struct httpconf_oauth2 *o, 
     buf_put_base64url(out, buf_str(&head), false);
     buf_put_c(out, '.');
     buf_put_base64url(out, buf_str(&claims), false);
-    buf_done(&head);
-    buf_done(&claims);
-    struct buf signature = {0};
     bool ok = sign(&signature, str_skip(buf_str(out), start), o, key_pem, err);
     buf_put_c(out, '.');
     buf_put(out, buf_str(&signature));
-    buf_done(&signature);
     return ok;
 }

@@ -125,27 +125,23 @@ static void parse_form(str body, struct arena *mem, struct token_response *ret)
 
 static bool is_form(const struct http_response *r)
 {
-    str type, rest;
-    str_cut(http_header_find(r->headers, r->header_count, S("Content-Type")), ';', &type, &rest);
-    type = str_trim(type);
+    str type = http_header_find(r->headers, r->header_count, S("Content-Type"));
+    type = str_trim(str_take_until(&type, ';'));
     return str_eq_nocase(type, S("application/x-www-form-urlencoded")) ||
            str_eq_nocase(type, S("text/plain"));
 }
 
-static void set_token_error(struct err *err, const struct token_response *t)
+static bool fail_as_told(const struct token_response *t, struct err *err)
 {
-    struct buf text = {0};
-    buf_put_quoted(&text, t->error);
-    if (t->error_description.n) {
+    defer(buf_done) struct buf text = {0};
+    const str parts[] = {t->error, t->error_description, t->error_uri};
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        if (parts[i].n == 0)
+            continue;
         buf_put_c(&text, ' ');
-        buf_put_quoted(&text, t->error_description);
+        buf_put_quoted(&text, parts[i]);
     }
-    if (t->error_uri.n) {
-        buf_put_c(&text, ' ');
-        buf_put_quoted(&text, t->error_uri);
-    }
-    err_set(err, ERR_INVALID, "oauth2: %.*s", STR(buf_str(&text)));
-    buf_done(&text);
+    return err_set(err, ERR_INVALID, "oauth2:%.*s", STR(buf_str(&text)));
 }
 
 static bool read_response(struct auth_fetch *f, const struct http_response *r, str reason,
@@ -158,10 +154,8 @@ static bool read_response(struct auth_fetch *f, const struct http_response *r, s
         parse_form(r->body, &f->mem, ret);
     else
         is_parsed = parse_json(r->body, &f->mem, ret, &parse_err);
-    if (is_parsed && ret->error.n) {
-        set_token_error(err, ret);
-        return false;
-    }
+    if (is_parsed && ret->error.n)
+        return fail_as_told(ret, err);
     if (!is_good)
         return err_set(err, ERR_INVALID, "oauth2: cannot fetch token: %d%s%.*s\nResponse: %.*s",
                        r->status, reason.n ? " " : "", STR(reason),
@@ -210,11 +204,10 @@ static void on_token(void *owner, const struct http_response *response, const st
     struct token_response token = {0};
     str reason = arena_str(&f->mem, take(&f->call)->response.reason);
     if (!response) {
-        struct buf shown = {0};
+        struct buf shown = {.mem = &f->mem};
         f->err = *err;
         buf_put_hidden_url(&shown, f->url, hidden_url_of(f));
         err_wrap(&f->err, "Post \"%.*s\"", STR(buf_str(&shown)));
-        buf_done(&shown);
         token_failed(f);
         return;
     }
@@ -229,8 +222,7 @@ static void on_token(void *owner, const struct http_response *response, const st
     else if (now < f->good_until)
         f->burst_full_at = MAX(now, f->burst_full_at) + HTTP_TOKEN_REPLACE_INTERVAL;
     f->reload_count = f->auth->env->env.reload_count;
-    buf_clear(&f->value);
-    buf_put(&f->value, type_name(token.token_type));
+    buf_set(&f->value, type_name(token.token_type));
     buf_put_c(&f->value, ' ');
     buf_put(&f->value, token.access_token);
     dur_ns good_for =
@@ -295,24 +287,9 @@ static void token_request(struct auth_fetch *f)
     buf_done(&body);
 }
 
-static void params_set(struct auth_fetch *f, str name, str value)
+static void add_param(struct auth_fetch *f, str name, str value)
 {
-    for (size_t i = 0; i < f->param_count; i++) {
-        if (str_eq(f->params[i].name, name)) {
-            f->params[i].value = value;
-            return;
-        }
-    }
     f->params[f->param_count++] = (struct httpconf_pair){name, value};
-}
-
-static bool has_param(const struct auth_fetch *f, str name)
-{
-    for (size_t i = 0; i < f->param_count; i++) {
-        if (str_eq(f->params[i].name, name))
-            return true;
-    }
-    return false;
 }
 
 // Builds the form parameters. endpoint_params may override grant_type, but no other parameter.
@@ -321,32 +298,27 @@ static bool make_params(struct auth_fetch *f, const struct httpconf_oauth2 *o, s
 {
     struct arena *mem = &f->mem;
     f->params = arena_array(mem, struct httpconf_pair, o->param_count + 3);
-    params_set(f, S("grant_type"), o->is_jwt ? JWT_GRANT : S("client_credentials"));
-    struct buf scope = {0};
-    for (size_t i = 0; i < o->scope_count; i++)
-        buf_printf(&scope, "%s%.*s", i ? " " : "", STR(o->scopes[i]));
+    add_param(f, S("grant_type"), o->is_jwt ? JWT_GRANT : S("client_credentials"));
+    struct buf scope = {.mem = mem}, assertion = {.mem = mem};
+    buf_put_joined(&scope, o->scopes, o->scope_count, " ");
     if (o->scope_count)
-        params_set(f, S("scope"), arena_str(mem, buf_str(&scope)));
-    buf_done(&scope);
-    if (o->is_jwt) {
-        struct buf assertion = {0};
-        bool ok = jwt_put(&assertion, &f->auth->env->env, o, secret, err);
-        params_set(f, S("assertion"), arena_str(mem, buf_str(&assertion)));
-        buf_done(&assertion);
-        if (!ok)
-            return false;
-    }
+        add_param(f, S("scope"), buf_str(&scope));
+    if (o->is_jwt && !jwt_put(&assertion, &f->auth->env->env, o, secret, err))
+        return false;
+    if (o->is_jwt)
+        add_param(f, S("assertion"), buf_str(&assertion));
     for (size_t i = 0; i < o->param_count; i++) {
-        str name = o->params[i].name;
-        if (has_param(f, name) && !str_eq(name, S("grant_type"))) {
-            struct buf quoted = {0};
-            buf_put_quoted(&quoted, name);
-            err_set(err, ERR_INVALID, "oauth2: cannot overwrite parameter %.*s",
-                    STR(buf_str(&quoted)));
-            buf_done(&quoted);
-            return false;
-        }
-        params_set(f, arena_str(mem, name), arena_str(mem, o->params[i].value));
+        const struct httpconf_pair *p = &o->params[i];
+        size_t at = 0;
+        while (at < f->param_count && !str_eq(f->params[at].name, p->name))
+            at++;
+        if (at == 0) // grant_type
+            f->params[0].value = arena_str(mem, p->value);
+        else if (at == f->param_count)
+            add_param(f, arena_str(mem, p->name), arena_str(mem, p->value));
+        else
+            return err_set(err, ERR_INVALID, "oauth2: cannot overwrite parameter \"%.*s\"",
+                           STR(p->name));
     }
     return true;
 }

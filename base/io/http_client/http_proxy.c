@@ -59,27 +59,11 @@ void http_proxy_env_free(struct http_proxy_env *e)
 
 // ---- exclusions --------------------------------------------------------------------------------
 
-static bool is_in_network(const struct addr *a, const struct addr *network, uint64_t bits)
-{
-    if (a->ip_bytes != network->ip_bytes || bits > a->ip_bytes * 8ULL)
-        return false;
-    size_t whole = bits / 8;
-    if (memcmp(a->ip, network->ip, whole) != 0)
-        return false;
-    unsigned rest = bits % 8;
-    return rest == 0 || ((a->ip[whole] ^ network->ip[whole]) >> (8 - rest)) == 0;
-}
-
 // Parses CIDR notation such as "10.0.0.0/8".
 static bool parse_network(str text, struct addr *ret, uint64_t *ret_bits)
 {
     str ip, bits;
     return str_cut(text, '/', &ip, &bits) && addr_parse_ip(ip, ret) && str_to_u64(bits, ret_bits);
-}
-
-static bool ends_nocase(str s, str suffix)
-{
-    return s.n >= suffix.n && str_eq_nocase(str_skip(s, s.n - suffix.n), suffix);
 }
 
 static bool matches(str rule, str host, const struct addr *ip, uint16_t port)
@@ -91,12 +75,12 @@ static bool matches(str rule, str host, const struct addr *ip, uint16_t port)
     if (str_eq(rule, S("*")))
         return true;
     if (parse_network(rule, &rule_ip, &number))
-        return ip && is_in_network(ip, &rule_ip, number);
+        return ip && addr_is_in_network(ip, &rule_ip, number);
     str name = addr_parse_ip(rule, &rule_ip) ? rule : hostport_cut(rule, &port_text);
     if (port_text.n && !(str_to_u64(port_text, &number) && number == port))
         return false;
     if (addr_parse_ip(name, &rule_ip))
-        return ip && is_in_network(ip, &rule_ip, rule_ip.ip_bytes * 8ULL);
+        return ip && addr_is_in_network(ip, &rule_ip, rule_ip.ip_bytes * 8ULL);
     if (str_starts(name, S("*.")))
         name = str_skip(name, 1);
     if (name.n == 0)
@@ -105,7 +89,7 @@ static bool matches(str rule, str host, const struct addr *ip, uint16_t port)
     name = http_host_to_ascii(str_skip(name, is_subdomains_only), &mem);
     if (str_eq_nocase(host, name))
         return !is_subdomains_only;
-    return host.n > name.n && host.p[host.n - name.n - 1] == '.' && ends_nocase(host, name);
+    return host.n > name.n && host.p[host.n - name.n - 1] == '.' && str_ends_nocase(host, name);
 }
 
 bool http_proxy_is_excluded(str no_proxy, str host, uint16_t port)
@@ -115,10 +99,7 @@ bool http_proxy_is_excluded(str no_proxy, str host, uint16_t port)
     if (str_eq_nocase(host, S("localhost")) || (is_ip && addr_is_loopback(&ip)))
         return true;
     while (no_proxy.n) {
-        str rule, rest;
-        str_cut(no_proxy, ',', &rule, &rest);
-        no_proxy = rest;
-        rule = str_trim(rule);
+        str rule = str_trim(str_take_until(&no_proxy, ','));
         if (rule.n && matches(rule, host, is_ip ? &ip : NULL, port))
             return true;
     }
@@ -170,19 +151,14 @@ bool http_proxy_choose(struct http_call *call)
     if (!call->conf)
         return true;
     const struct httpconf_proxy *conf = &call->conf->proxy;
-    if (conf->from_environment) {
-        const struct http_proxy_env *e = call->client->auth->proxy_env;
-        str url = str_c(call->request.url.is_https ? e->https : e->http);
-        if (url.n == 0 ||
-            http_proxy_is_excluded(str_c(e->none), call->request.url.host, call->request.url.port))
-            return true;
-        return parse_proxy(call, url);
-    }
-    if (conf->url.n == 0 ||
-        (conf->no_proxy.n &&
-         http_proxy_is_excluded(conf->no_proxy, call->request.url.host, call->request.url.port)))
+    const struct http_proxy_env *e = conf->from_environment ? call->client->auth->proxy_env : NULL;
+    const struct http_url *to = &call->request.url;
+    str url = e ? str_c(to->is_https ? e->https : e->http) : conf->url;
+    str no_proxy = e ? str_c(e->none) : conf->no_proxy;
+    bool has_exclusions = e || no_proxy.n;
+    if (url.n == 0 || (has_exclusions && http_proxy_is_excluded(no_proxy, to->host, to->port)))
         return true;
-    return parse_proxy(call, conf->url);
+    return parse_proxy(call, url);
 }
 
 void http_proxy_setup(struct http_call *call)

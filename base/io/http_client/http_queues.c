@@ -114,16 +114,6 @@ static void queue_update(struct http_queues *all, struct http_queue *q)
     queue_move(q, ready_list_of(all, q));
 }
 
-static void queue_leave(struct http_queues *all, struct http_queue *q)
-{
-    if (--q->call_count)
-        return;
-    list_remove(&q->link);
-    map_remove_item(&all->by_key, q->hash, q);
-    mem_free(q->origin);
-    mem_free(q);
-}
-
 void http_queues_join(struct http_queues *all, struct http_call *call)
 {
     call->queue = queue_get(all, call);
@@ -237,5 +227,10 @@ void http_queues_leave(struct http_queues *all, struct http_call *call)
     if (q->pool) // round-robin: a queue that has waited goes before this one
         pool_release_queue(all, q->pool);
     queue_update(all, q);
-    queue_leave(all, q);
+    if (--q->call_count)
+        return;
+    list_remove(&q->link);
+    map_remove_item(&all->by_key, q->hash, q);
+    mem_free(q->origin);
+    mem_free(q);
 }

@@ -1,19 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/io/http_client/http_response.h"
 
+#include "base/core/vec.h"
 #include "base/io/http_client/http_client_internal.h"
 
 static void header_add(struct http_call *call, str name, str value)
 {
     struct call_response *r = &call->response;
-    if (r->header_count == r->header_cap) {
-        size_t cap = MAX(16, r->header_cap * 2);
-        struct http_header *more = arena_array(&call->mem, struct http_header, cap);
-        if (r->header_count)
-            memcpy(more, r->headers, r->header_count * sizeof(*more));
-        r->headers = more;
-        r->header_cap = cap;
-    }
+    if (r->header_count == r->header_cap)
+        r->headers = vec_grow(&call->mem, r->headers, r->header_count, &r->header_cap,
+                              MAX(16, r->header_count + 1), sizeof(*r->headers));
     r->headers[r->header_count++] =
         (struct http_header){arena_str(&call->mem, name), arena_str(&call->mem, value)};
 }

@@ -43,10 +43,8 @@ void http_secrets_mask(struct http_call *call)
         return;
     }
     str body = secrets_mask(&secrets, buf_str(&r->body));
-    if (body.p != r->body.p) {
-        buf_clear(&r->body);
-        buf_put(&r->body, body);
-    }
+    if (body.p != r->body.p)
+        buf_set(&r->body, body);
     for (size_t i = 0; i < r->header_count; i++) {
         if (str_eq_nocase(r->headers[i].name, S("Location")))
             r->headers[i].value = secrets_mask(&secrets, r->headers[i].value);

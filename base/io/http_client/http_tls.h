@@ -16,4 +16,3 @@ bool http_tls_load(struct http_call *call);   // reads call->conf's files; may s
 void http_tls_unload(struct http_call *call); // releases the files that http_tls_load read
 
 void http_tls_setup(struct http_call *call); // sets curl's options for a transfer
-void http_tls_clear(struct http_call *call); // releases what http_tls_setup took

@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/io/http_client/http_client_internal.h"
+#include "base/io/tls/tls_trust.h"
 
 // Sets the request target, which curl sends unchanged. An HTTP proxy needs the absolute URL, unless
 // the request is tunnelled.
@@ -196,7 +197,7 @@ void http_transfer_clear(struct http_call *call)
     curl_slist_free_all(take(&call->transfer.resolve_list));
     curl_slist_free_all(take(&call->transfer.connect_list));
     curl_slist_free_all(take(&call->transfer.proxy_list));
-    http_tls_clear(call);
+    tls_trust_unref(take(&call->tls.trust));
     call->transfer.host_line = NULL;
     call->transfer.error_text[0] = '\0';
     call->transfer.was_cut_off = call->transfer.is_request_started = false;
@@ -220,10 +221,7 @@ bool http_transfer_may_retry(const struct http_call *call)
         return false;
     if (call->transfer.was_cut_off)
         return true;
-    static const char *const IDEMPOTENT[] = {"GET", "HEAD", "PUT", "DELETE", "OPTIONS"};
-    bool is_idempotent = false;
-    for (size_t i = 0; i < ARRAY_LEN(IDEMPOTENT); i++)
-        is_idempotent |= http_request_is(&call->request, IDEMPOTENT[i]);
+    bool is_idempotent = str_is_one_of(str_c(call->request.method), "GET HEAD PUT DELETE OPTIONS");
     long connects = 0;
     curl_easy_getinfo(call->transfer.easy, CURLINFO_NUM_CONNECTS, &connects);
     return is_idempotent && connects == 0 &&

@@ -23,6 +23,8 @@ struct pending_connection {
     char header[PROXY_HEADER_BYTES_MAX];
 };
 
+typedef void next_step_fn(struct http_server *s, int fd, const struct addr *peer);
+
 // Frees `p`, and returns its descriptor, which the caller passes on or closes.
 static int pending_release(struct pending_connection *p)
 {
@@ -35,16 +37,22 @@ static int pending_release(struct pending_connection *p)
     return fd;
 }
 
+static void pending_pass_on(struct pending_connection *p, next_step_fn *next_step)
+{
+    struct http_server *s = p->server;
+    struct addr peer = p->peer;
+    next_step(s, pending_release(p), &peer);
+}
+
 static void pending_reject(struct pending_connection *p, const struct err *why)
 {
     struct http_server *s = p->server;
-    char text[ADDR_TEXT_BYTES];
     mono_ns now = (mono_ns)uv_hrtime();
     if (why && (s->logged_at == 0 || now - s->logged_at >= LOG_INTERVAL)) {
         s->logged_at = now;
         log_printf(&s->env->env.log, LOG_ERROR, LOG_WHERE,
-                   "cannot read proxy proto conn for TCP addr \"%s\": %.*s",
-                   addr_text(&p->peer, text), STR(err_str(why)));
+                   "cannot read proxy proto conn for TCP addr \"%s\": %.*s", addr_text(&p->peer).c,
+                   STR(err_str(why)));
     }
     close(pending_release(p));
 }
@@ -93,27 +101,22 @@ static void on_first_byte(void *owner, int fd, UNUSED int events)
     static const char RESPONSE[] = "HTTP/1.0 400 Bad Request\r\n\r\n"
                                    "Client sent an HTTP request to an HTTPS server.\n";
     struct pending_connection *p = owner;
-    struct http_server *s = p->server;
-    struct addr peer = p->peer;
     char first = 0; // a capital letter starts an HTTP method, and never a TLS record
     ssize_t got = recv(fd, &first, 1, MSG_PEEK);
     if (got < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (first < 'A' || first > 'Z') {
-        http_server_add_connection(s, pending_release(p), &peer);
+        pending_pass_on(p, http_server_add_connection);
         return;
     }
     send(fd, RESPONSE, sizeof(RESPONSE) - 1, MSG_NOSIGNAL);
     shutdown(fd, SHUT_WR);
-    poll_set(s->env, fd, POLL_READ, on_linger, p);
+    poll_set(p->server->env, fd, POLL_READ, on_linger, p);
 }
 
 static void on_no_first_byte(void *owner) // microhttpd takes over the silent connection
 {
-    struct pending_connection *p = owner;
-    struct http_server *s = p->server;
-    struct addr peer = p->peer;
-    http_server_add_connection(s, pending_release(p), &peer);
+    pending_pass_on(owner, http_server_add_connection);
 }
 
 static void after_proxy_header(struct http_server *s, int fd, const struct addr *peer)
@@ -152,13 +155,10 @@ static void on_readable(void *owner, int fd, UNUSED int events)
         pending_reject(p, got < 0 ? &err : NULL);
         return;
     }
-    if (!proxy_header_parse(str_from(p->header, p->have), &p->peer, &err)) {
+    if (proxy_header_parse(str_from(p->header, p->have), &p->peer, &err))
+        pending_pass_on(p, after_proxy_header);
+    else
         pending_reject(p, &err);
-        return;
-    }
-    struct http_server *s = p->server;
-    struct addr peer = p->peer;
-    after_proxy_header(s, pending_release(p), &peer);
 }
 
 static void on_accept(void *owner, int fd, const struct addr *peer)

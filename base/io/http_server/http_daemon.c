@@ -53,8 +53,7 @@ static void connection_give_back(struct connection *c)
 static struct connection *connection_find(struct http_daemon *d, struct MHD_Connection *connection)
 {
     int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
-    list_each (node, &d->arriving) {
-        struct connection *c = list_item(node, struct connection, link);
+    list_each_item (struct connection, c, &d->arriving, link) {
         if (c->slot.fd == fd)
             return c;
     }
@@ -74,7 +73,7 @@ static void on_connection(void *cls, struct MHD_Connection *connection, void **c
     list_remove(&c->link);
     slot_mark_idle(d->server->env, &c->slot);
     if (c->tls)
-        web_tls_apply(
+        tls_handshake_apply(
             c->tls,
             MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session);
 }
@@ -107,8 +106,8 @@ static void call_on_its_loop(struct http_daemon *d, void (*fn)(void *owner))
     loop_queue_call(&d->server->env->queue, &d->env->queue, fn, d);
 }
 
-// microhttpd requires a certificate callback. It is never used, because web_tls_apply has given the
-// session its certificate before the handshake.
+// microhttpd requires a certificate callback. It is never used, because tls_handshake_apply has
+// given the session its certificate before the handshake.
 static int no_certificate(UNUSED gnutls_session_t session, UNUSED const gnutls_datum_t *names,
                           UNUSED int name_count, UNUSED const gnutls_pk_algorithm_t *algorithms,
                           UNUSED int algorithm_count, UNUSED gnutls_pcert_st **certs,

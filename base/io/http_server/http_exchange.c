@@ -118,8 +118,7 @@ void exchange_on_completed(void *cls, UNUSED struct MHD_Connection *connection, 
 void exchanges_abort(struct http_daemon *d)
 {
     d->is_ending = true; // exchange_on_request now makes microhttpd close each connection
-    list_each (node, &d->active) {
-        struct exchange *x = list_item(node, struct exchange, link);
+    list_each_item (struct exchange, x, &d->active, link) {
         if (x->is_suspended)
             MHD_resume_connection(x->connection);
         x->is_suspended = false;
@@ -222,7 +221,7 @@ void *exchange_on_uri(void *cls, const char *uri, struct MHD_Connection *connect
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
     struct connection *c = info->socket_context;
     p->peer = c->peer;
-    p->user = arena_str(&x->mem, web_tls_client_name(c->tls));
+    p->user = arena_str(&x->mem, c->tls ? buf_str(&c->tls->client_name) : S(""));
     p->connected_at = c->opened_at;
     c->request_count++;
     c->exchange = x;
@@ -236,21 +235,13 @@ size_t exchange_on_unescape(UNUSED void *cls, UNUSED struct MHD_Connection *conn
     return strlen(s); // no unescaping: microhttpd's parsed query is never used
 }
 
-struct header_copy {
-    struct exchange *exchange;
-    struct http_header *headers;
-    size_t count;
-    size_t cap;
-};
-
 static enum MHD_Result copy_header(void *cls, UNUSED enum MHD_ValueKind kind, const char *name,
                                    const char *value)
 {
-    struct header_copy *copy = cls;
-    struct arena *mem = &copy->exchange->mem;
-    if (copy->count < copy->cap)
-        copy->headers[copy->count++] =
-            (struct http_header){arena_str(mem, str_c(name)), arena_str(mem, str_c(value))};
+    struct http_exchange *p = cls;
+    struct http_header *headers = (struct http_header *)p->headers; // take_headers has made room
+    headers[p->header_count++] =
+        (struct http_header){arena_str(p->mem, str_c(name)), arena_str(p->mem, str_c(value))};
     return MHD_YES;
 }
 
@@ -259,11 +250,8 @@ static void take_headers(struct exchange *x, const char *method)
 {
     struct http_exchange *p = &x->public;
     int count = MHD_get_connection_values(x->connection, MHD_HEADER_KIND, NULL, NULL);
-    struct header_copy copy = {.exchange = x, .cap = count > 0 ? (size_t)count : 0};
-    copy.headers = arena_array(&x->mem, struct http_header, MAX(copy.cap, 1));
-    MHD_get_connection_values(x->connection, MHD_HEADER_KIND, copy_header, &copy);
-    p->headers = copy.headers;
-    p->header_count = copy.count;
+    p->headers = arena_array(&x->mem, struct http_header, (size_t)MAX(count, 1));
+    MHD_get_connection_values(x->connection, MHD_HEADER_KIND, copy_header, p);
     p->method = arena_str(&x->mem, str_c(method));
 }
 

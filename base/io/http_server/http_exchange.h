@@ -71,7 +71,7 @@ struct connection {
     mono_ns waiting_since;
     uint64_t request_count;
     struct exchange *exchange; // NULL between requests
-    struct web_tls *tls;       // NULL: plain HTTP
+    struct tls_handshake *tls; // NULL: plain HTTP
 };
 
 // Returns when the kernel last received data on the socket. If it has received none, returns when

@@ -7,6 +7,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/core/arena.h"
 #include "base/core/hostport.h"
 #include "base/io/http_server/http_server.h"
 #include "base/io/net/accept.h"
@@ -24,10 +25,8 @@ static bool resolve_host(str host, bool is_ipv4_only, struct addr *ret, struct e
                err_set(err, ERR_INVALID, "listen tcp4: address %.*s: no suitable address found",
                        STR(host));
     }
-    char name[256];
-    if (host.n >= sizeof(name))
-        return err_set(err, ERR_NOT_FOUND, "listen tcp: lookup %.*s: no such host", STR(host));
-    snprintf(name, sizeof(name), "%.*s", STR(host));
+    defer(arena_done) struct arena mem = {0};
+    const char *name = arena_c(&mem, host);
     struct addrinfo hints = {.ai_family = is_ipv4_only ? AF_INET : AF_UNSPEC,
                              .ai_socktype = SOCK_STREAM};
     struct addrinfo *list = NULL;
@@ -48,15 +47,12 @@ static bool resolve_host(str host, bool is_ipv4_only, struct addr *ret, struct e
 // Looks up a port by its service name, such as "http", in the system's services database.
 static bool find_service(str name, uint64_t *ret)
 {
-    char text[64];
+    defer(arena_done) struct arena mem = {0};
     struct addrinfo hints = {
         .ai_flags = AI_PASSIVE, .ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
     struct addrinfo *list = NULL;
     struct addr found;
-    if (name.n >= sizeof(text))
-        return false;
-    snprintf(text, sizeof(text), "%.*s", STR(name));
-    if (getaddrinfo(NULL, text, &hints, &list) != 0)
+    if (getaddrinfo(NULL, arena_c(&mem, name), &hints, &list) != 0)
         return false;
     bool is_found = list && addr_from_os(list->ai_addr, &found);
     freeaddrinfo(list);
@@ -101,11 +97,9 @@ int http_listen_socket(str listen, bool is_ipv4_only, struct addr *ret_bound, st
     else
         a = addr_to_bind(&a);
     int fd = socket_listen(&a, ret_bound);
-    if (fd < 0) {
+    if (fd < 0)
         err_os(err, ERR_NETWORK, errno, "listen %s %.*s: bind", is_ipv4_only ? "tcp4" : "tcp",
                STR(listen));
-        return -1;
-    }
     return fd;
 }
 

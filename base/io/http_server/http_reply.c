@@ -7,10 +7,8 @@
 
 void exchange_call_done(struct exchange *x)
 {
-    void (*done)(void *) = x->reply.done;
-    x->reply.done = NULL;
-    if (done)
-        done(x->reply.owner);
+    if (x->reply.done)
+        take (&x->reply.done)(x->reply.owner);
 }
 
 // Produces the next piece of a streamed reply. Runs on the core thread.

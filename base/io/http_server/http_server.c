@@ -46,7 +46,10 @@ void http_server_add_connection(struct http_server *s, int fd, const struct addr
     c->opened_at = (mono_ns)uv_hrtime();
     mono_ns received_at = socket_received_at(fd);
     c->waiting_since = received_at < c->opened_at - ACCEPT_DELAY_MIN ? received_at : 0;
-    c->tls = s->has_tls ? web_tls_new(s->access) : NULL;
+    if (s->has_tls) {
+        c->tls = mem_new(struct tls_handshake);
+        tls_handshake_init(c->tls, web_access_tls(s->access));
+    }
     slot_acquire(s->env, &c->slot, fd);
     s->connection_counts[c->loop]++;
     s->opt.counts->accepted++;
@@ -61,7 +64,9 @@ void http_server_on_closed(void *connection)
     s->connection_counts[c->loop]--;
     s->opt.counts->open--;
     client_slot_release(s->env, &c->slot);
-    web_tls_free(c->tls);
+    if (c->tls)
+        tls_handshake_done(c->tls);
+    mem_free(c->tls);
     mem_free(c);
 }
 

@@ -20,32 +20,23 @@ static unsigned u16_at(str s, size_t at)
 size_t proxy_header_bytes(str begin, struct err *err)
 {
     assert(begin.n >= PROXY_HEADER_FIXED_BYTES);
-    if (!str_starts(begin, S(SIGNATURE))) {
-        err_set(err, ERR_SYNTAX, "unexpected proxy protocol header");
-        return 0;
-    }
     unsigned version = byte_at(begin, AT_COMMAND) >> 4, command = byte_at(begin, AT_COMMAND) & 15;
-    if (version != 2) {
+    unsigned protocol = byte_at(begin, AT_FAMILY) & 15, rest = u16_at(begin, AT_LENGTH);
+    if (!str_starts(begin, S(SIGNATURE)))
+        err_set(err, ERR_SYNTAX, "unexpected proxy protocol header");
+    else if (version != 2)
         err_set(err, ERR_UNSUPPORTED, "unsupported proxy protocol version, only v2 is supported");
-        return 0;
-    }
-    if (command != COMMAND_LOCAL && command != COMMAND_PROXY) {
+    else if (command != COMMAND_LOCAL && command != COMMAND_PROXY)
         err_set(err, ERR_UNSUPPORTED, "unsupported proxy protocol command: %u", command);
-        return 0;
-    }
-    unsigned protocol = byte_at(begin, AT_FAMILY) & 15;
-    if (protocol != 1 && !(protocol == 0 && command == COMMAND_LOCAL)) {
+    else if (protocol != 1 && !(protocol == 0 && command == COMMAND_LOCAL))
         err_set(err, ERR_UNSUPPORTED, "unsupported proxy protocol transport: %u; only TCP is known",
                 protocol);
-        return 0;
-    }
-    unsigned rest = u16_at(begin, AT_LENGTH);
-    if (rest > PROXY_HEADER_REST_MAX) {
+    else if (rest > PROXY_HEADER_REST_MAX)
         err_set(err, ERR_LIMIT, "too big proxy protocol block: %u bytes; at most %d are read", rest,
                 PROXY_HEADER_REST_MAX);
-        return 0;
-    }
-    return PROXY_HEADER_FIXED_BYTES + rest;
+    else
+        return PROXY_HEADER_FIXED_BYTES + rest;
+    return 0;
 }
 
 bool proxy_header_parse(str header, struct addr *peer, struct err *err)

@@ -6,9 +6,9 @@
 // Passwords are verified on a worker, one at a time. The results are cached under a keyed hash, so
 // no password stays in memory. An unknown user takes as long to reject as a known one.
 #pragma once
-#include <gnutls/gnutls.h>
 
 #include "base/io/loop/io.h"
+#include "base/io/tls/tls.h"
 #include "base/model/webconf.h"
 
 #define WEB_VERDICTS_MAX     100  // cached password checks
@@ -32,9 +32,4 @@ bool web_access_has_tls(const struct web_access *a);
 void web_access_check(struct web_access *a, struct exchange *x,
                       void (*on_allowed)(struct exchange *x));
 
-// Takes a snapshot of the TLS settings for one connection. It must outlive the session.
-struct web_tls *web_tls_new(struct web_access *a);
-void web_tls_free(struct web_tls *t);                            // NULL is fine
-void web_tls_apply(struct web_tls *t, gnutls_session_t session); // call on the session's thread
-// Returns the name in the verified client certificate, or "". Call it on the session's thread.
-str web_tls_client_name(const struct web_tls *t);
+struct tls *web_access_tls(struct web_access *a); // the current TLS settings, borrowed

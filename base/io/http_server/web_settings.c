@@ -109,8 +109,7 @@ static void version_repair_users(const struct web_settings *s, struct version *v
 static void activate(struct web_settings *s, struct version *v)
 {
     arena_done(&s->mem);
-    s->mem = v->mem;
-    v->mem = (struct arena){0};
+    s->mem = take(&v->mem);
     s->conf = v->conf;
 }
 
@@ -228,21 +227,11 @@ static void reload(struct web_settings *s, bool is_forced)
     }
 }
 
-static bool update_tls_stamps(struct web_settings *s)
-{
-    const struct tlsconf *tls = &s->conf.tls;
-    const str files[TLS_FILES] = {tls->cert.file, tls->key.file, tls->ca.file};
-    bool has_changed = false;
-    for (size_t i = 0; i < TLS_FILES; i++)
-        has_changed |= tls_stamp_update(s->env, files[i], TLS_FILE_BYTES_MAX, &s->tls_stamps[i]);
-    return has_changed;
-}
-
 static void on_poll(void *owner)
 {
     struct web_settings *s = owner;
     // An unchanged text can become unusable or usable through the files that it names.
-    bool have_tls_files_changed = update_tls_stamps(s);
+    bool have_tls_files_changed = tls_stamps_update(s->env, &s->conf.tls, s->tls_stamps);
     reload(s, have_tls_files_changed || s->is_rejected);
     env_timer_after(s->env, &s->poll_timer, WEB_SETTINGS_POLL);
 }
@@ -282,12 +271,6 @@ static bool start_with_file(struct web_settings *s, str path, struct err *err)
     return true;
 }
 
-static bool start_with_tls(struct web_settings *s, const struct tlsconf *tls, struct err *err)
-{
-    s->tls = tls_new(s->env, tls, err);
-    return s->tls != NULL;
-}
-
 struct web_settings *web_settings_new(struct env *env, const struct web_config *config,
                                       struct err *err)
 {
@@ -300,7 +283,8 @@ struct web_settings *web_settings_new(struct env *env, const struct web_config *
     if (s->published)
         *s->published = &s->conf;
     timer_init(&s->poll_timer, on_poll, s);
-    if (config->tls ? start_with_tls(s, config->tls, err) : start_with_file(s, config->path, err))
+    s->tls = config->tls ? tls_new(env, config->tls, err) : NULL;
+    if (config->tls ? s->tls != NULL : start_with_file(s, config->path, err))
         return s;
     web_settings_free(s);
     return NULL;

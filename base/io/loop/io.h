@@ -86,6 +86,8 @@ static inline struct env_uv *env_uv_of(struct env *env)
     return (struct env_uv *)(void *)env;
 }
 
+void io_free_handle_data(uv_handle_t *handle); // a callback for uv_close
+
 static inline mono_ns loop_now(const struct env_uv *e) // the start of this iteration, to the ms
 {
     return DUR_MS((int64_t)uv_now(&e->loop));
@@ -158,9 +160,6 @@ struct addr addr_mapped(const struct addr *a);
 // addresses of both families: [::] without IPV6_V6ONLY, or 0.0.0.0 on a host without IPv6.
 struct addr addr_to_bind(const struct addr *a);
 bool socket_allow_ipv4(int fd); // clears IPV6_V6ONLY, overriding net.ipv6.bindv6only
-
-#define ADDR_TEXT_BYTES 64
-const char *addr_text(const struct addr *a, char text[static ADDR_TEXT_BYTES]);
 
 // ---- net_uv.c --------------------------------------------------------------------------------
 

@@ -51,8 +51,7 @@ static void *run_writer(UNUSED void *argument)
         pthread_mutex_lock(&queue.lock);
         while (queue.lines.n == 0)
             pthread_cond_wait(&queue.has_lines, &queue.lock);
-        queue.writing = queue.lines;
-        queue.lines = (struct buf){0};
+        queue.writing = take(&queue.lines);
         pthread_mutex_unlock(&queue.lock);
         write_lines(buf_str(&queue.writing));
         buf_done(&queue.writing);

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <unistd.h>
 
+#include "base/core/alloc.h"
 #include "base/io/loop/io.h"
 
 const char *os_text(int errnum, char text[static OS_TEXT_BYTES])
@@ -36,6 +37,11 @@ bool err_os(struct err *err, enum err_code code, int errnum, const char *fmt, ..
     if (errnum == EPIPE || errnum == ECONNRESET || errnum == ETIMEDOUT)
         err_refine(err, ERR_DETAIL_CUT_OFF);
     return false;
+}
+
+void io_free_handle_data(uv_handle_t *handle)
+{
+    mem_free(handle->data);
 }
 
 socklen_t addr_to_os(const struct addr *a, struct sockaddr_storage *ret)
@@ -106,12 +112,4 @@ struct addr addr_to_bind(const struct addr *a)
     if (!addr_is_unspecified(a))
         return addr_normal(*a);
     return (struct addr){.ip_bytes = has_dual_stack() ? 16 : 4, .port = a->port};
-}
-
-const char *addr_text(const struct addr *a, char text[static ADDR_TEXT_BYTES])
-{
-    defer(buf_done) struct buf b = {0};
-    buf_put_addr(&b, a);
-    snprintf(text, ADDR_TEXT_BYTES, "%.*s", STR(buf_str(&b)));
-    return text;
 }

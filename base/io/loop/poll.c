@@ -41,11 +41,6 @@ static void on_poll(uv_poll_t *handle, int status, int uv_events)
     start(p);
 }
 
-static void on_poll_closed(uv_handle_t *handle)
-{
-    mem_free(handle->data);
-}
-
 static struct fd_poll *poll_new(struct env_uv *e, int fd)
 {
     struct fd_poll *p = mem_new(struct fd_poll);
@@ -81,17 +76,15 @@ void poll_drop(struct env_uv *e, int fd)
 {
     if (fd < 0 || (size_t)fd >= e->poll_cap || !e->polls[fd])
         return;
-    struct fd_poll *p = e->polls[fd];
-    e->polls[fd] = NULL;
+    struct fd_poll *p = take(&e->polls[fd]);
     uv_poll_stop(&p->handle);
-    uv_close((uv_handle_t *)&p->handle, on_poll_closed);
+    uv_close((uv_handle_t *)&p->handle, io_free_handle_data);
 }
 
 void poll_done(struct env_uv *e)
 {
     for (size_t fd = 0; fd < e->poll_cap; fd++)
         poll_drop(e, (int)fd);
-    mem_free(e->polls);
-    e->polls = NULL;
+    mem_free(take(&e->polls));
     e->poll_cap = 0;
 }

@@ -48,8 +48,7 @@ void client_slot_release(struct env_uv *e, struct client_slot *slot)
     slot_mark_busy(e, slot);
     e->slot_count--;
     e->kept_slot_count -= slot->is_kept;
-    list_each (node, &e->acceptors) {
-        struct acceptor *a = list_item(node, struct acceptor, link);
+    list_each_item (struct acceptor, a, &e->acceptors, link) {
         if (timer_is_set(&a->retry))
             timer_queue_set(&e->timers, &a->retry, loop_now(e));
     }

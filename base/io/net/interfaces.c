@@ -81,23 +81,16 @@ static bool convert(const struct ifaddrs *from, struct interface_addr *ret)
     *ret = (struct interface_addr){.is_up = (from->ifa_flags & IFF_UP) != 0};
     if (!from->ifa_addr)
         return false;
-    const void *ip, *mask = NULL;
-    if (from->ifa_addr->sa_family == AF_INET) {
-        ip = &((const struct sockaddr_in *)(const void *)from->ifa_addr)->sin_addr;
-        if (from->ifa_netmask)
-            mask = &((const struct sockaddr_in *)(const void *)from->ifa_netmask)->sin_addr;
-        ret->addr.ip_bytes = 4;
-    } else if (from->ifa_addr->sa_family == AF_INET6) {
-        ip = &((const struct sockaddr_in6 *)(const void *)from->ifa_addr)->sin6_addr;
-        if (from->ifa_netmask)
-            mask = &((const struct sockaddr_in6 *)(const void *)from->ifa_netmask)->sin6_addr;
-        ret->addr.ip_bytes = 16;
-    } else {
+    const void *ip = from->ifa_addr, *mask = from->ifa_netmask;
+    bool is_ipv4 = from->ifa_addr->sa_family == AF_INET;
+    if (!is_ipv4 && from->ifa_addr->sa_family != AF_INET6)
         return false;
-    }
-    memcpy(ret->addr.ip, ip, ret->addr.ip_bytes);
+    size_t at =
+        is_ipv4 ? offsetof(struct sockaddr_in, sin_addr) : offsetof(struct sockaddr_in6, sin6_addr);
+    ret->addr.ip_bytes = is_ipv4 ? 4 : 16;
+    memcpy(ret->addr.ip, (const uint8_t *)ip + at, ret->addr.ip_bytes);
     if (mask)
-        ret->prefix_bits = count_bits(mask, ret->addr.ip_bytes);
+        ret->prefix_bits = count_bits((const uint8_t *)mask + at, ret->addr.ip_bytes);
     return true;
 }
 

@@ -16,8 +16,7 @@ void listener_hand_over(struct listener *l, struct stream *s)
 // Drops the oldest unfinished handshake. A legitimate handshake takes only milliseconds.
 static void listener_drop_oldest(struct listener *l)
 {
-    list_each (node, &l->env->streams) {
-        struct stream *s = list_item(node, struct stream, link);
+    list_each_item (struct stream, s, &l->env->streams, link) {
         if (s->listener != l)
             continue;
         stream_destroy(s);
@@ -55,8 +54,7 @@ struct listener *net_listen_tls(struct env *env, const struct addr *bind, struct
     struct addr local = addr_to_bind(bind);
     int fd = socket_listen(&local, ret_bound);
     if (fd < 0) {
-        char text[ADDR_TEXT_BYTES];
-        err_os(err, ERR_NETWORK, errno, "listen tcp %s: bind", addr_text(bind, text));
+        err_os(err, ERR_NETWORK, errno, "listen tcp %s: bind", addr_text(bind).c);
         return NULL;
     }
     struct listener *l = mem_new(struct listener);
@@ -85,8 +83,7 @@ static void on_listener_closed(uv_handle_t *handle)
 
 void net_listener_close(struct listener *l)
 {
-    list_each_safe (node, &l->env->streams) {
-        struct stream *s = list_item(node, struct stream, link);
+    list_each_item_safe (struct stream, s, &l->env->streams, link) {
         if (s->listener == l)
             stream_destroy(s);
     }

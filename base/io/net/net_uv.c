@@ -32,11 +32,6 @@ static void on_udp_read(uv_udp_t *handle, ssize_t n, const uv_buf_t *data,
     u->fn(u->owner, &from, str_from(data->base, (size_t)n));
 }
 
-static void on_udp_closed(uv_handle_t *handle)
-{
-    mem_free(handle->data);
-}
-
 static void udp_widen(struct udp *u)
 {
     for (int bytes = RECEIVE_BUFFER_BYTES; bytes >= RECEIVE_BUFFER_BYTES_MIN; bytes /= 2) {
@@ -83,8 +78,7 @@ struct udp *net_udp_open(struct env *env, const struct addr *bind, udp_fn *fn, v
         udp_widen(u);
         return u;
     }
-    char text[ADDR_TEXT_BYTES];
-    err_os(err, ERR_NETWORK, -rc, "listen udp %s: bind", addr_text(bind, text));
+    err_os(err, ERR_NETWORK, -rc, "listen udp %s: bind", addr_text(bind).c);
     net_udp_close(u);
     return NULL;
 }
@@ -102,7 +96,7 @@ void net_udp_send(struct udp *u, const struct addr *to, str datagram)
 void net_udp_close(struct udp *u)
 {
     list_remove(&u->link);
-    uv_close((uv_handle_t *)&u->handle, on_udp_closed);
+    uv_close((uv_handle_t *)&u->handle, io_free_handle_data);
 }
 
 void net_udp_close_all(struct env_uv *e)

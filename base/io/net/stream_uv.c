@@ -58,22 +58,20 @@ void stream_set_timer(struct stream *s, dur_ns delay)
 
 static void stream_explain(const struct stream *s, struct err *err)
 {
-    char peer[ADDR_TEXT_BYTES];
-    addr_text(&s->peer, peer);
+    struct short_text peer = addr_text(&s->peer);
     bool is_dial = strcmp(s->failing, "dial") == 0;
     enum err_code code = s->failure == UV_ETIMEDOUT ? ERR_TIMEOUT : ERR_NETWORK;
     struct sockaddr_storage sa;
     int sa_bytes = sizeof(sa);
     struct addr local;
-    char local_text[ADDR_TEXT_BYTES] = "";
     if (is_dial)
-        err_os(err, code, -s->failure, "dial tcp %s: connect", peer);
+        err_os(err, code, -s->failure, "dial tcp %s: connect", peer.c);
     else if (uv_tcp_getsockname(&s->handle, (struct sockaddr *)&sa, &sa_bytes) == 0 &&
              addr_from_os((struct sockaddr *)&sa, &local))
-        err_os(err, code, -s->failure, "%s tcp %s->%s: %s", s->failing,
-               addr_text(&local, local_text), peer, s->failing);
+        err_os(err, code, -s->failure, "%s tcp %s->%s: %s", s->failing, addr_text(&local).c, peer.c,
+               s->failing);
     else
-        err_os(err, code, -s->failure, "%s tcp %s", s->failing, peer);
+        err_os(err, code, -s->failure, "%s tcp %s", s->failing, peer.c);
 }
 
 // Ends the stream, and calls the owner's on_close if there is one.
@@ -309,34 +307,26 @@ static void on_connected(uv_connect_t *req, int status)
         s->events.on_open(s->owner);
 }
 
-static void stream_connect(struct stream *s, const struct addr *to)
-{
-    struct sockaddr_storage sa;
-    addr_to_os(to, &sa);
-    int rc = uv_tcp_connect(&s->connect, &s->handle, (struct sockaddr *)&sa, on_connected);
-    if (rc != 0)
-        stream_fail_later(s, "dial", rc);
-}
-
 struct stream *net_dial(struct env *env, const struct addr *to, const struct stream_events *events,
                         void *owner)
 {
     struct stream *s = stream_new(env_uv_of(env), STREAM_DIALLING);
     s->peer = *to;
     net_stream_events(s, events, owner);
-    stream_connect(s, to);
+    struct sockaddr_storage sa;
+    addr_to_os(to, &sa);
+    int rc = uv_tcp_connect(&s->connect, &s->handle, (struct sockaddr *)&sa, on_connected);
+    if (rc != 0)
+        stream_fail_later(s, "dial", rc);
     return s;
 }
 
 struct stream *net_dial_tls(struct env *env, const struct addr *to, struct tls *tls, str head,
                             const struct stream_events *events, void *owner)
 {
-    struct stream *s = stream_new(env_uv_of(env), STREAM_DIALLING);
-    s->peer = *to;
-    net_stream_events(s, events, owner);
+    struct stream *s = net_dial(env, to, events, owner);
     s->tls = tls_session_new(tls, to);
     buf_put(&s->head, head);
-    stream_connect(s, to);
     return s;
 }
 

@@ -116,8 +116,7 @@ static void on_written(void *job);
 
 static void write_next(struct lines *l)
 {
-    l->writing = l->next;
-    l->next = (struct batch){0};
+    l->writing = take(&l->next);
     if (l->writing.count > 0)
         io_work(l->env, WORK_DISK, write_batch, on_written, l);
 }

@@ -67,12 +67,11 @@ static void add_packages(struct metrics *m, str list)
     struct metric_family *family = metrics_emptied(
         m, METRIC_GAUGE, "tocsin_package_info", "package,version",
         "A Debian package that the image or the static program contains, with the value 1.");
-    str line, package, version, licence;
+    str line, package;
     while (str_cut(list, '\n', &line, &list)) {
         if (!str_cut(line, ' ', &package, &line))
             continue;
-        str_cut(line, ' ', &version, &licence);
-        metric_set(metric_get(family, (str[]){package, version}), 1);
+        metric_set(metric_get(family, (str[]){package, str_take_until(&line, ' ')}), 1);
     }
 }
 

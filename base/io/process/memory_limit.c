@@ -39,17 +39,10 @@ static str read_text(struct arena *mem, const char *root, str directory, const c
     return buf_str(&text);
 }
 
-static str take_field(str *fields, char separator)
-{
-    str field;
-    str_cut(*fields, separator, &field, fields);
-    return field;
-}
-
 static bool has_controller(str list, const struct hierarchy *h)
 {
     do {
-        if (str_eq(take_field(&list, ','), str_c(h->controller)))
+        if (str_eq(str_take_until(&list, ','), str_c(h->controller)))
             return true;
     } while (list.n);
     return false;
@@ -59,9 +52,9 @@ static bool has_controller(str list, const struct hierarchy *h)
 static bool find_cgroup(str lines, const struct hierarchy *h, str *ret_path)
 {
     while (lines.n) {
-        str line = take_field(&lines, '\n');
-        take_field(&line, ':');
-        if (has_controller(take_field(&line, ':'), h)) {
+        str line = str_take_until(&lines, '\n');
+        str_take_until(&line, ':');
+        if (has_controller(str_take_until(&line, ':'), h)) {
             *ret_path = str_trim_right(line, '/');
             return true;
         }
@@ -74,19 +67,19 @@ static bool find_cgroup(str lines, const struct hierarchy *h, str *ret_path)
 static bool find_mount(str lines, const struct hierarchy *h, str *ret_cgroup, str *ret_point)
 {
     while (lines.n) {
-        str line = take_field(&lines, '\n');
+        str line = str_take_until(&lines, '\n');
         size_t dash = str_find_str(line, S(" - "));
         if (dash == STR_NONE)
             continue;
-        str tail = str_skip(line, dash + 3), file_system = take_field(&tail, ' ');
-        take_field(&tail, ' ');
+        str tail = str_skip(line, dash + 3), file_system = str_take_until(&tail, ' ');
+        str_take_until(&tail, ' ');
         if (!str_eq(file_system, str_c(h->file_system)) ||
             (h->controller[0] && !has_controller(tail, h)))
             continue;
         for (int i = 0; i < 3; i++)
-            take_field(&line, ' ');
-        *ret_cgroup = str_trim_right(take_field(&line, ' '), '/');
-        *ret_point = take_field(&line, ' ');
+            str_take_until(&line, ' ');
+        *ret_cgroup = str_trim_right(str_take_until(&line, ' '), '/');
+        *ret_point = str_take_until(&line, ' ');
         return true;
     }
     return false;
@@ -98,8 +91,8 @@ static uint64_t inherited_limit(str stat)
 {
     uint64_t limit;
     while (stat.n) {
-        str line = take_field(&stat, '\n');
-        if (str_eq(take_field(&line, ' '), S("hierarchical_memory_limit")) &&
+        str line = str_take_until(&stat, '\n');
+        if (str_eq(str_take_until(&line, ' '), S("hierarchical_memory_limit")) &&
             str_to_u64(line, &limit))
             return limit;
     }

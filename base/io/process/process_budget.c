@@ -97,10 +97,8 @@ struct process_budget *process_budget_start(struct env *env, struct memory_flags
         .page_bytes = (uint64_t)sysconf(_SC_PAGESIZE),
     };
     budget_measure(&p->budget);
-    timer_init(&p->refresh_timer, refresh, p);
-    env_timer_after(env, &p->refresh_timer, REFRESH_INTERVAL);
-    timer_init(&p->reclaim_timer, on_reclaim_timer, p);
-    env_timer_after(env, &p->reclaim_timer, RECLAIM_INTERVAL);
+    env_timer_start(env, &p->refresh_timer, REFRESH_INTERVAL, refresh, p);
+    env_timer_start(env, &p->reclaim_timer, RECLAIM_INTERVAL, on_reclaim_timer, p);
     env->budget = &p->budget;
     return p;
 }

@@ -120,36 +120,41 @@ static void put(struct process_metrics *p, enum family_id id, double value)
 
 // ---- small files ---------------------------------------------------------------------------
 
-static bool read_file(struct process_metrics *p, const char *path, str *ret)
+// Returns the content, which is valid until the next call; empty if the file cannot be read.
+static str read_file(struct process_metrics *p, const char *path)
 {
     buf_clear(&p->text);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return false;
-    ssize_t n;
+        return S("");
     while (p->text.n < PROC_FILE_BYTES_MAX) {
-        char *room = buf_reserve(&p->text, 4096);
-        n = read(fd, room, 4096);
+        ssize_t n = read(fd, buf_reserve(&p->text, 4096), 4096);
         if (n <= 0)
             break;
         p->text.n += (size_t)n;
     }
     close(fd);
-    *ret = buf_str(&p->text);
-    return true;
+    return buf_str(&p->text);
+}
+
+static str read_cgroup_file(struct process_metrics *p, const char *name)
+{
+    char path[512];
+    if (!p->cgroup)
+        return S("");
+    snprintf(path, sizeof(path), "%s/%s", p->cgroup, name);
+    return read_file(p, path);
 }
 
 // Parses the number after `key` at the start of a line, as in "VmRSS:   1234 kB".
 static bool line_number(str text, const char *key, double *ret)
 {
     while (text.n) {
-        str line;
-        str_cut(text, '\n', &line, &text);
-        if (!str_starts(line, str_c(key)))
+        str line = str_take_until(&text, '\n');
+        if (!str_take_prefix(&line, str_c(key)))
             continue;
-        str value, unit;
-        str_cut(str_trim(str_skip(line, strlen(key))), ' ', &value, &unit);
-        return str_to_f64(value, ret);
+        line = str_trim(line);
+        return str_to_f64(str_take_until(&line, ' '), ret);
     }
     return false;
 }
@@ -169,15 +174,13 @@ static void collect_stat(struct process_metrics *p)
 {
     enum { FIRST = 3, MINOR = 10, MAJOR = 12, USER = 14, SYSTEM = 15, THREAD_COUNT = 20 };
     enum { STARTED = 22, VSIZE = 23, RSS = 24, LAST = RSS };
-    str text;
-    if (!read_file(p, "/proc/self/stat", &text))
+    str text = read_file(p, "/proc/self/stat");
+    if (text.n == 0)
         return;
     double fields[LAST + 1] = {0};
-    str rest = str_skip(text, str_find_last(text, ')') + 2), field;
-    for (int i = FIRST; i <= LAST && rest.n; i++) {
-        str_cut(rest, ' ', &field, &rest);
-        str_to_f64(field, &fields[i]);
-    }
+    str rest = str_skip(text, str_find_last(text, ')') + 2);
+    for (int i = FIRST; i <= LAST && rest.n; i++)
+        str_to_f64(str_take_until(&rest, ' '), &fields[i]);
     double tick_s = 1 / p->ticks_per_second;
     put(p, CPU_USER, fields[USER] * tick_s);
     put(p, CPU_SYSTEM, fields[SYSTEM] * tick_s);
@@ -195,9 +198,7 @@ static void collect_stat(struct process_metrics *p)
 
 static void collect_status(struct process_metrics *p)
 {
-    str text;
-    if (!read_file(p, "/proc/self/status", &text))
-        return;
+    str text = read_file(p, "/proc/self/status");
     put_line_number(p, text, "VmPeak:", 1024, VIRTUAL_PEAK);
     put_line_number(p, text, "VmHWM:", 1024, RESIDENT_PEAK);
     put_line_number(p, text, "RssAnon:", 1024, RESIDENT_ANON);
@@ -207,9 +208,7 @@ static void collect_status(struct process_metrics *p)
 
 static void collect_io(struct process_metrics *p)
 {
-    str text;
-    if (!read_file(p, "/proc/self/io", &text))
-        return;
+    str text = read_file(p, "/proc/self/io");
     put_line_number(p, text, "rchar:", 1, IO_READ_BYTES);
     put_line_number(p, text, "wchar:", 1, IO_WRITTEN_BYTES);
     put_line_number(p, text, "syscr:", 1, IO_READ_CALLS);
@@ -242,12 +241,9 @@ static void collect_fds(struct process_metrics *p)
 // Reads InOctets and OutOctets from the two IpExt lines, which hold the names and then the values.
 static void collect_network(struct process_metrics *p)
 {
-    str text, names = S(""), numbers = S("");
-    if (!read_file(p, "/proc/self/net/netstat", &text))
-        return;
+    str text = read_file(p, "/proc/self/net/netstat"), names = S(""), numbers = S("");
     while (text.n) {
-        str line;
-        str_cut(text, '\n', &line, &text);
+        str line = str_take_until(&text, '\n');
         if (!str_starts(line, S("IpExt:")))
             continue;
         if (names.n)
@@ -256,10 +252,8 @@ static void collect_network(struct process_metrics *p)
             names = line;
     }
     while (names.n && numbers.n) {
-        str name, number;
+        str name = str_take_until(&names, ' '), number = str_take_until(&numbers, ' ');
         double x;
-        str_cut(names, ' ', &name, &names);
-        str_cut(numbers, ' ', &number, &numbers);
         if (str_eq(name, S("InOctets")) && str_to_f64(number, &x))
             put(p, NET_RECEIVED, x);
         if (str_eq(name, S("OutOctets")) && str_to_f64(number, &x))
@@ -284,13 +278,7 @@ static void put_pressure(struct process_metrics *p, str text, const char *kind, 
 static void collect_pressure(struct process_metrics *p, const char *file, enum family_id waiting,
                              enum family_id stalled)
 {
-    char path[512];
-    str text;
-    if (!p->cgroup || !p->families[waiting])
-        return;
-    snprintf(path, sizeof(path), "%s/%s", p->cgroup, file);
-    if (!read_file(p, path, &text))
-        return;
+    str text = read_cgroup_file(p, file);
     put_pressure(p, text, "some ", waiting);
     put_pressure(p, text, "full ", stalled);
 }
@@ -298,13 +286,9 @@ static void collect_pressure(struct process_metrics *p, const char *file, enum f
 // Limits `cores` by the cgroup's cpu.max, which is "max 100000" or "<quota> <period>".
 static double cores_by_quota(struct process_metrics *p, double cores)
 {
-    char path[512];
-    str text, quota, period;
+    str quota, period;
     double q, t;
-    if (!p->cgroup)
-        return cores;
-    snprintf(path, sizeof(path), "%s/cpu.max", p->cgroup);
-    if (read_file(p, path, &text) && str_cut(str_trim(text), ' ', &quota, &period) &&
+    if (str_cut(str_trim(read_cgroup_file(p, "cpu.max")), ' ', &quota, &period) &&
         str_to_f64(quota, &q) && str_to_f64(period, &t) && t > 0)
         return MIN(cores, q / t);
     return cores;
@@ -340,12 +324,9 @@ static void collect(void *owner)
 // Finds the cgroup v2 directory from the line "0::/path". A hybrid system mounts v2 at "unified".
 static char *find_cgroup(struct process_metrics *p)
 {
-    str text;
-    if (!read_file(p, "/proc/self/cgroup", &text))
-        return NULL;
+    str text = read_file(p, "/proc/self/cgroup");
     while (text.n) {
-        str line;
-        str_cut(text, '\n', &line, &text);
+        str line = str_take_until(&text, '\n');
         if (!str_starts(line, S("0::/")))
             continue;
         defer(buf_done) struct buf path = {0};
@@ -367,9 +348,7 @@ struct process_metrics *process_metrics_new(struct metrics *m, enum process_metr
                                             "", NULL, 0);
     p->ticks_per_second = (double)sysconf(_SC_CLK_TCK);
     p->page_bytes = (double)sysconf(_SC_PAGESIZE);
-    str text;
-    if (read_file(p, "/proc/stat", &text))
-        line_number(text, "btime ", &p->boot_time_s);
+    line_number(read_file(p, "/proc/stat"), "btime ", &p->boot_time_s);
     p->cgroup = find_cgroup(p);
     metrics_on_collect(m, collect, p);
     return p;

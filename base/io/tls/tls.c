@@ -30,15 +30,6 @@ static void copy_conf(struct tls *t, const struct tlsconf *conf)
     t->conf.server_name = arena_str(&t->mem, conf->server_name);
 }
 
-bool tls_is_listed(const struct str_list *list, str name)
-{
-    for (size_t i = 0; i < list->count; i++) {
-        if (str_eq(list->items[i], name))
-            return true;
-    }
-    return false;
-}
-
 // ---- priority strings ----------------------------------------------------------------------
 
 static void put_versions(struct buf *out, const struct tlsconf *c)
@@ -88,7 +79,7 @@ static bool put_ciphers(struct buf *out, const struct tlsconf *c, const char *kx
     for (size_t i = 0; i < ARRAY_LEN(CIPHERS); i++) {
         char suite[64];
         snprintf(suite, sizeof(suite), "TLS_%s_WITH_%s", kx ? kx : "", CIPHERS[i].name);
-        if (!kx || tls_is_listed(&c->cipher_suites, str_c(suite)))
+        if (!kx || str_list_has(c->cipher_suites, str_c(suite)))
             buf_printf(out, ":+%s", CIPHERS[i].priority);
     }
     return out->n > before;

@@ -20,9 +20,17 @@
 #include "base/env/env.h"
 #include "base/model/tlsconf.h"
 
-struct tls_creds; // a snapshot of the certificate, key and CAs
+struct tls_creds { // a snapshot of the certificate, key and CAs
+    uint32_t refs; // one for the struct tls, and one per session
+    gnutls_certificate_credentials_t handle;
+    struct tls_trust *trust; // NULL: no chain is verified
+    // Copies of the handle's own. A client may have no chain, and a server's key is not copied.
+    gnutls_pcert_st *chain;
+    unsigned chain_count;
+    gnutls_privkey_t key;
+};
 
-enum { TLS_CERT_FILE, TLS_KEY_FILE, TLS_CA_FILE, TLS_FILES };
+#define TLS_FILES 3 // the certificate, the key and the CAs
 
 struct tls {
     struct env *env;
@@ -91,22 +99,14 @@ struct buf *tls_session_out(struct tls_session *s);
 
 // ---- private to this directory ------------------------------------------------------------------
 
-bool tls_is_listed(const struct str_list *list, str name);
-
 // tls_creds.c: returns the credentials for a new session, reloading the files if they have changed.
 struct tls_creds *tls_creds_current(struct tls *t);
 bool tls_creds_load(struct tls *t, struct err *err);
-gnutls_certificate_credentials_t tls_creds_handle(struct tls_creds *c);
-struct tls_trust *tls_creds_trust(const struct tls_creds *c); // borrowed; NULL if no CAs are needed
-// Gets the certificate chain and a client's key, borrowed. The chain is empty if a client has none.
-void tls_creds_pair(const struct tls_creds *c, gnutls_pcert_st **ret_chain, unsigned *ret_count,
-                    gnutls_privkey_t *ret_key);
 // Rejects a key that is too short for Go. Errors: ERR_INVALID "tls: insecure key of 512 bits".
 bool tls_check_key_strength(gnutls_pubkey_t key, struct err *err);
 bool tls_creds_is_rsa(const struct tls_creds *c); // the kind of a server's key
-struct tls_creds *tls_creds_ref(struct tls_creds *c);
 void tls_creds_unref(struct tls_creds *c);
 
-// Updates *stamp, a hash of the file's content, and returns whether it has changed. A file that
-// does not respond counts as unchanged.
-bool tls_stamp_update(struct env *env, str path, size_t bytes_max, uint64_t *stamp);
+// Updates the hashes of the files that `conf` names, and returns whether one has changed. A file
+// that does not respond counts as unchanged.
+bool tls_stamps_update(struct env *env, const struct tlsconf *conf, uint64_t stamps[TLS_FILES]);

@@ -72,8 +72,7 @@ void tls_session_set_server_name(struct tls_session *s, str name)
         return;
     if (str_starts(name, S("[")) && str_ends(name, S("]")) && name.n > 2)
         name = str_slice(name, 1, name.n - 1);
-    buf_clear(&s->handshake.server_name);
-    buf_put(&s->handshake.server_name, name);
+    buf_set(&s->handshake.server_name, name);
     // RFC 6066 §3: SNI must not be an IP address or end in a dot.
     if (str_find(name, ':') == STR_NONE && !addr_parse_ip(name, &(struct addr){0}))
         gnutls_server_name_set(s->g, GNUTLS_NAME_DNS, name.p, str_trim_right(name, '.').n);

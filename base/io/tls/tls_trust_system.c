@@ -7,7 +7,6 @@
 #include "base/core/hash.h"
 #include "base/core/utf8.h"
 #include "base/io/files/files.h"
-#include "base/io/tls/tls.h"
 #include "base/io/tls/tls_trust.h"
 
 #define FILE_BYTES_MAX ((size_t)16 << 20)
@@ -83,10 +82,8 @@ static bool read_file(struct reader *r, str path)
     if (!files_read(NULL, path, FILE_BYTES_MAX, &text, &err))
         return false;
     for (str rest = buf_str(&text), block; tls_trust_next_certificate(&rest, &block);) {
-        uint64_t hash = xxh64(block);
-        if (map_find(&r->seen, hash, map_eq_any, NULL))
+        if (!map_add(&r->seen, xxh64(block), r))
             continue;
-        map_insert(&r->seen, hash, r);
         buf_put(&r->pem, block);
         buf_put_c(&r->pem, '\n');
     }
@@ -126,10 +123,8 @@ static void read_all(struct reader *r)
         if (read_file(r, str_c(BUNDLES[i])))
             break;
     }
-    for (str rest = directories.n ? directories : S(DIRECTORIES), directory; rest.n;) {
-        str_cut(rest, ':', &directory, &rest);
-        read_directory(r, directory);
-    }
+    for (str rest = directories.n ? directories : S(DIRECTORIES); rest.n;)
+        read_directory(r, str_take_until(&rest, ':'));
 }
 
 static bool put_all(UNUSED str path, UNUSED size_t bytes_max, struct buf *out,
@@ -159,8 +154,7 @@ static void reload(struct env_uv *e, struct tls_trusts *all)
     if (summary.lacks_named_file)
         log_warn(&e->env.log, "Cannot read SSL_CERT_FILE", LOG_C("file", getenv("SSL_CERT_FILE")));
     all->system_stamp = summary.stamp;
-    buf_clear(&all->system_paths);
-    buf_put(&all->system_paths, str_slice(rest, 0, summary.paths_bytes));
+    buf_set(&all->system_paths, str_slice(rest, 0, summary.paths_bytes));
     tls_trust_unref(all->system);
     all->system = tls_trust_of_pem(e, str_skip(rest, summary.paths_bytes));
 }
