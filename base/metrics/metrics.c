@@ -52,17 +52,11 @@ static void family_set_labels(struct metric_family *f, const char *label_names)
         label->is_constant = str_cut(item, '=', &label->name, &label->value);
         if (!label->is_constant)
             label->value_index = f->value_count++;
-        f->by_name[f->label_count] = f->label_count;
-        f->label_count++;
+        size_t at = f->label_count; // client_golang's format sorts labels by name
+        for (; at > 0 && str_cmp(f->labels[f->by_name[at - 1]].name, label->name) > 0; at--)
+            f->by_name[at] = f->by_name[at - 1];
+        f->by_name[at] = f->label_count++;
     }
-    for (size_t i = 1; i < f->label_count; i++) // client_golang's format sorts labels by name
-        for (size_t k = i;
-             k > 0 && str_cmp(f->labels[f->by_name[k - 1]].name, f->labels[f->by_name[k]].name) > 0;
-             k--) {
-            size_t swapped = f->by_name[k];
-            f->by_name[k] = f->by_name[k - 1];
-            f->by_name[k - 1] = swapped;
-        }
 }
 
 size_t metrics_position(const struct metrics *m, const char *name, bool *ret_is_there)
@@ -243,8 +237,7 @@ void metric_remove_all(struct metric_family *f)
     map_each (struct metric_child, child, &f->children)
         child_free(child);
     map_clear(&f->children);
-    mem_free(f->sorted);
-    f->sorted = NULL;
+    mem_free(take(&f->sorted));
     f->sorted_is_stale = true;
 }
 

@@ -183,19 +183,11 @@ static void put_quantiles(const struct writer *w, const struct metric_family *f,
 
 static const char *kind_name(enum metric_kind kind)
 {
-    switch (kind) {
-    case METRIC_COUNTER:
-        return "counter";
-    case METRIC_GAUGE:
-        return "gauge";
-    case METRIC_HISTOGRAM:
-    case METRIC_VMRANGE:
-        return "histogram";
-    case METRIC_SUMMARY:
-    case METRIC_QUANTILES:
-        return "summary";
-    }
-    return "untyped";
+    static const char *const NAMES[] = {
+        [METRIC_COUNTER] = "counter",     [METRIC_GAUGE] = "gauge",
+        [METRIC_HISTOGRAM] = "histogram", [METRIC_VMRANGE] = "histogram",
+        [METRIC_SUMMARY] = "summary",     [METRIC_QUANTILES] = "summary"};
+    return NAMES[kind];
 }
 
 static void put_child(const struct writer *w, const struct metric_family *f,

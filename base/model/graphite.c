@@ -12,11 +12,6 @@ static str next_part(str *template)
     return part;
 }
 
-static bool is_star(str part)
-{
-    return str_eq(part, S("*"));
-}
-
 static bool add_match(struct graphite_matches *m, str text)
 {
     if (str_find(text, '.') != STR_NONE || m->count == GRAPHITE_MATCHES_MAX)
@@ -31,10 +26,9 @@ bool graphite_match(str template, str name, struct graphite_matches *ret)
     ret->items[0] = name;
     ret->count = 1;
     for (str part = next_part(&template); part.n; part = next_part(&template)) {
-        if (!is_star(part)) {
-            if (!str_starts(name, part))
+        if (!str_eq(part, S("*"))) {
+            if (!str_take_prefix(&name, part))
                 return false;
-            name = str_skip(name, part.n);
             continue;
         }
         str next = next_part(&template);
@@ -74,9 +68,7 @@ void graphite_expand(str template, const struct graphite_matches *matches, struc
             }
             end = to + 1;
         } else {
-            while (to < template.n && char_is_digit(template.p[to]))
-                to++;
-            end = to;
+            end = to = str_count_digits(template, 0);
         }
         str match;
         if (is_match(str_slice(template, from, to), matches, &match)) {

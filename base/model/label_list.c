@@ -15,35 +15,23 @@ void label_list_add(struct label_list *l, str name, str value)
 
 void label_list_copy(struct label_list *to, const struct label_list *from)
 {
-    if (to->cap < from->count) {
-        to->items = arena_array(to->mem, struct label, from->count);
-        to->cap = from->count;
-    }
+    vec_reserve_in(to, to->mem, from->count);
     if (from->count)
         memcpy(to->items, from->items, from->count * sizeof(*to->items));
     to->count = from->count;
 }
 
-static struct label *find(const struct label_list *l, str name)
-{
-    for (size_t i = 0; i < l->count; i++) {
-        if (str_eq(l->items[i].name, name))
-            return &l->items[i];
-    }
-    return NULL;
-}
-
 str label_list_get(const struct label_list *l, str name)
 {
-    const struct label *label = find(l, name);
+    const struct label *label = label_find(l->items, l->count, name);
     return label ? label->value : (str){0};
 }
 
 void label_list_set(struct label_list *l, str name, str value)
 {
-    struct label *label = find(l, name);
+    const struct label *label = label_find(l->items, l->count, name);
     if (label)
-        label->value = value;
+        l->items[label - l->items].value = value;
     else
         label_list_add(l, name, value);
 }
@@ -91,22 +79,16 @@ void label_list_remove_meta(struct label_list *l)
 
 // ---- formatting ---------------------------------------------------------------------------------
 
-static void put_label(struct buf *b, const struct label *l, bool *is_first)
-{
-    if (!*is_first)
-        buf_put_c(b, ',');
-    *is_first = false;
-    buf_put(b, l->name);
-    buf_put_c(b, '=');
-    buf_put_quoted(b, l->value);
-}
-
 void buf_put_label_list(struct buf *b, const struct label_list *l)
 {
-    bool is_first = true;
     buf_put_c(b, '{');
-    for (size_t i = 0; i < l->count; i++)
-        put_label(b, &l->items[i], &is_first);
+    for (size_t i = 0; i < l->count; i++) {
+        if (i > 0)
+            buf_put_c(b, ',');
+        buf_put(b, l->items[i].name);
+        buf_put_c(b, '=');
+        buf_put_quoted(b, l->items[i].value);
+    }
     buf_put_c(b, '}');
 }
 

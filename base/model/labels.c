@@ -269,17 +269,12 @@ str labels_value(const struct labels *l, str name, bool *ret_has)
 
 // ---- plain arrays of labels ---------------------------------------------------------------------
 
-static inline bool name_is_before(str a, str b)
-{
-    return label_name_cmp(a, b) < 0;
-}
-
 static void label_insertion_sort(struct label *labels, size_t count)
 {
     for (size_t i = 1; i < count; i++) {
         struct label moving = labels[i];
         size_t at = i;
-        for (; at > 0 && name_is_before(moving.name, labels[at - 1].name); at--)
+        for (; at > 0 && label_name_cmp(moving.name, labels[at - 1].name) < 0; at--)
             labels[at] = labels[at - 1];
         labels[at] = moving;
     }
@@ -299,7 +294,7 @@ static void label_merge_sort(struct label *labels, size_t count, struct label *s
     memcpy(scratch, labels, left_count * sizeof(*labels));
     size_t left = 0, right = left_count, to = 0;
     while (left < left_count) {
-        if (right < count && name_is_before(labels[right].name, scratch[left].name))
+        if (right < count && label_name_cmp(labels[right].name, scratch[left].name) < 0)
             labels[to++] = labels[right++];
         else
             labels[to++] = scratch[left++];
@@ -320,7 +315,7 @@ void label_sort(struct label *labels, size_t count)
 size_t label_sort_unique(struct label *labels, size_t count)
 {
     size_t rising = 1;
-    while (rising < count && name_is_before(labels[rising - 1].name, labels[rising].name))
+    while (rising < count && label_name_cmp(labels[rising - 1].name, labels[rising].name) < 0)
         rising++;
     if (rising >= count)
         return count;
@@ -336,11 +331,16 @@ size_t label_sort_unique(struct label *labels, size_t count)
 
 struct label_view label_view_of(const struct labels *l, struct arena *mem)
 {
-    size_t count = l ? l->count : 0;
-    struct label *items = arena_array(mem, struct label, count);
+    struct label *items = arena_array(mem, struct label, l ? l->count : 0);
+    return (struct label_view){items, l ? labels_unpack(l, items) : 0};
+}
+
+struct label *label_array_copy(const struct label *labels, size_t count, struct arena *mem)
+{
+    struct label *copy = arena_array(mem, struct label, count);
     for (size_t i = 0; i < count; i++)
-        items[i] = (struct label){labels_name_at(l, i), labels_value_at(l, i)};
-    return (struct label_view){items, count};
+        copy[i] = (struct label){arena_str(mem, labels[i].name), arena_str(mem, labels[i].value)};
+    return copy;
 }
 
 str label_view_value(struct label_view view, str name)
@@ -426,6 +426,17 @@ void buf_put_labels(struct buf *b, const struct labels *l)
     buf_put_c(b, '}');
 }
 
+void json_member_labels(struct json_writer *w, const char *key, const struct label *labels,
+                        size_t count)
+{
+    json_member_object(w, key);
+    for (size_t i = 0; i < count; i++) {
+        json_put_key(w, labels[i].name);
+        json_put_str(w, labels[i].value);
+    }
+    json_object_end(w);
+}
+
 void json_put_labels(struct json_writer *w, const struct labels *l)
 {
     json_object_begin(w);
@@ -452,11 +463,5 @@ static bool label_name_is_classic(str name)
 
 bool label_name_is_valid(enum name_mode mode, str name)
 {
-    switch (mode) {
-    case NAME_CLASSIC:
-        return label_name_is_classic(name);
-    case NAME_UTF8:
-        return name.n > 0 && utf8_is_valid(name);
-    }
-    return false;
+    return mode == NAME_CLASSIC ? label_name_is_classic(name) : name.n > 0 && utf8_is_valid(name);
 }

@@ -94,6 +94,14 @@ static inline str labels_value_at(const struct labels *l, size_t i)
     return symbol_str(l->values[i]);
 }
 
+// Fills `to` with the set's labels, which it borrows, and returns their number.
+static inline size_t labels_unpack(const struct labels *l, struct label *to)
+{
+    for (size_t i = 0; i < l->count; i++)
+        to[i] = (struct label){labels_name_at(l, i), labels_value_at(l, i)};
+    return l->count;
+}
+
 // Returns the label's value, or an empty string. The optional *ret_has distinguishes an absent
 // label from an empty value.
 str labels_value(const struct labels *l, str name, bool *ret_has);
@@ -109,6 +117,8 @@ static inline int label_name_cmp(str a, str b)
 void label_sort(struct label *labels, size_t count); // by name, stable
 // Sorts by name and keeps the last of duplicate names. Returns the new count.
 size_t label_sort_unique(struct label *labels, size_t count);
+// Copies the labels and their texts.
+struct label *label_array_copy(const struct label *labels, size_t count, struct arena *mem);
 // A linear search.
 const struct label *label_find(const struct label *labels, size_t count, str name);
 
@@ -135,6 +145,8 @@ int labels_cmp(const struct labels *a, const struct labels *b);
 // Writes {name="value", other="…"}. Values are quoted as in Go; names are not quoted.
 void buf_put_labels(struct buf *b, const struct labels *l);
 void json_put_labels(struct json_writer *w, const struct labels *l); // as an object
+void json_member_labels(struct json_writer *w, const char *key, const struct label *labels,
+                        size_t count);
 
 // ---- names --------------------------------------------------------------------------------------
 

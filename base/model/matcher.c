@@ -19,8 +19,7 @@ bool matcher_init(struct matcher *m, enum matcher_op op, str name, str value, st
 
 void matcher_done(struct matcher *m)
 {
-    regex_free(m->regex);
-    m->regex = NULL;
+    regex_free(take(&m->regex));
 }
 
 void matchers_done(struct matchers *m)
@@ -71,45 +70,35 @@ bool matcher_matches_filter(const struct matcher *m, str value, bool is_present)
 
 // ---- order --------------------------------------------------------------------------------------
 
-int matcher_cmp(const struct matcher *a, const struct matcher *b)
+static int compare_matchers(const void *left, const void *right)
 {
+    const struct matcher *a = left, *b = right;
     int order = str_cmp(a->name, b->name);
     if (order == 0)
         order = str_cmp(a->value, b->value);
     return order ? order : (int)a->op - (int)b->op;
 }
 
-static int matcher_cmp_items(const void *a, const void *b)
-{
-    return matcher_cmp(a, b);
-}
-
 void matchers_sort(struct matchers *m)
 {
     if (m->count > 1)
-        qsort(m->items, m->count, sizeof(*m->items), matcher_cmp_items);
+        qsort(m->items, m->count, sizeof(*m->items), compare_matchers);
 }
 
 bool matcher_eq(const struct matcher *a, const struct matcher *b)
 {
-    return matcher_cmp(a, b) == 0;
+    return compare_matchers(a, b) == 0;
 }
 
 // ---- formatting ---------------------------------------------------------------------------------
 
 str matcher_op_str(enum matcher_op op)
 {
-    switch (op) {
-    case MATCH_EQ:
-        return S("=");
-    case MATCH_NE:
-        return S("!=");
-    case MATCH_RE:
-        return S("=~");
-    case MATCH_NRE:
-        return S("!~");
-    }
-    return S("");
+    static const str TEXTS[] = {[MATCH_EQ] = S_INIT("="),
+                                [MATCH_NE] = S_INIT("!="),
+                                [MATCH_RE] = S_INIT("=~"),
+                                [MATCH_NRE] = S_INIT("!~")};
+    return TEXTS[op];
 }
 
 static bool name_needs_quotes(str name)

@@ -41,8 +41,7 @@ bool matchers_match(const struct matchers *m, const struct labels *l);
 // match a label that is present and empty, and x="" and x=~"" match an absent label.
 bool matcher_matches_filter(const struct matcher *m, str value, bool is_present);
 
-int matcher_cmp(const struct matcher *a, const struct matcher *b); // by name, then value, then op
-void matchers_sort(struct matchers *m);
+void matchers_sort(struct matchers *m); // by name, then value, then op
 bool matcher_eq(const struct matcher *a, const struct matcher *b);
 
 // Writes name="value", and a list as {a="b",c=~"d"}. A name with reserved characters is quoted, and

@@ -31,12 +31,9 @@ static bool take_op(str *s, enum matcher_op *ret)
 {
     static const enum matcher_op LONGEST_FIRST[] = {MATCH_RE, MATCH_EQ, MATCH_NE, MATCH_NRE};
     for (size_t i = 0; i < ARRAY_LEN(LONGEST_FIRST); i++) {
-        str text = matcher_op_str(LONGEST_FIRST[i]);
-        if (!str_starts(*s, text))
-            continue;
         *ret = LONGEST_FIRST[i];
-        *s = str_skip(*s, text.n);
-        return true;
+        if (str_take_prefix(s, matcher_op_str(*ret)))
+            return true;
     }
     return false;
 }
@@ -54,9 +51,7 @@ static void put_unescaped(struct buf *out, char c)
 static bool value_decode(str written, struct buf *out, struct err *err)
 {
     str raw = written;
-    bool wants_quote = str_starts(raw, S("\""));
-    if (wants_quote)
-        raw = str_skip(raw, 1);
+    bool wants_quote = str_take_prefix(&raw, S("\""));
     if (!utf8_is_valid(raw))
         return err_set(err, ERR_SYNTAX, "matcher value not valid UTF-8: %.*s", STR(written));
     bool is_bad = false;
@@ -134,8 +129,7 @@ static bool add_list(struct matcher_list *list, str s, struct arena *mem, struct
 
 bool matchers_parse_classic(str input, struct arena *mem, struct matchers *ret, struct err *err)
 {
-    if (str_starts(input, S("{")))
-        input = str_skip(input, 1);
+    str_take_prefix(&input, S("{"));
     if (str_ends(input, S("}")))
         input.n--;
     defer(buf_done) struct buf repaired = {0};

@@ -54,56 +54,24 @@ static bool lists_agree(const struct matchers *a, const struct matchers *b)
     return true;
 }
 
-static bool parse_list_fallback(const struct matcher_parser *p, str input, struct arena *mem,
-                                struct matchers *ret, struct err *err)
+// Chooses between the results of the two parsers, of which NULL has failed. Frees the other one.
+static struct matchers *choose(const struct matcher_parser *p, str input, struct matchers *utf8,
+                               const struct err *utf8_err, struct matchers *classic,
+                               struct err *err)
 {
-    struct matchers utf8, classic;
-    struct err utf8_err = ERR_INIT;
-    bool utf8_is_fine = matchers_parse_utf8(input, mem, &utf8, &utf8_err);
-    bool classic_is_fine = matchers_parse_classic(input, mem, &classic, err);
-    if (utf8_is_fine && (!classic_is_fine || lists_agree(&utf8, &classic))) {
-        if (classic_is_fine)
-            matchers_done(&classic);
+    if (utf8 && (!classic || lists_agree(utf8, classic))) {
+        if (classic)
+            matchers_done(classic);
         err_clear(err);
-        *ret = utf8;
-        return true;
+        return utf8;
     }
-    if (!classic_is_fine)
-        return false;
-    if (utf8_is_fine) {
+    if (utf8) {
         warn_disagreement(p, input);
-        matchers_done(&utf8);
-    } else {
-        warn_incompatible(p, input, &utf8_err, &classic);
+        matchers_done(utf8);
+    } else if (classic) {
+        warn_incompatible(p, input, utf8_err, classic);
     }
-    *ret = classic;
-    return true;
-}
-
-static bool parse_one_fallback(const struct matcher_parser *p, str input, struct arena *mem,
-                               struct matcher *ret, struct err *err)
-{
-    struct matcher utf8, classic;
-    struct err utf8_err = ERR_INIT;
-    bool utf8_is_fine = matcher_parse_utf8(input, mem, &utf8, &utf8_err);
-    bool classic_is_fine = matcher_parse_classic(input, mem, &classic, err);
-    if (utf8_is_fine && (!classic_is_fine || matcher_eq(&utf8, &classic))) {
-        if (classic_is_fine)
-            matcher_done(&classic);
-        err_clear(err);
-        *ret = utf8;
-        return true;
-    }
-    if (!classic_is_fine)
-        return false;
-    if (utf8_is_fine) {
-        warn_disagreement(p, input);
-        matcher_done(&utf8);
-    } else {
-        warn_incompatible(p, input, &utf8_err, &(struct matchers){&classic, 1});
-    }
-    *ret = classic;
-    return true;
+    return classic;
 }
 
 // ---- entry points -------------------------------------------------------------------------------
@@ -118,22 +86,15 @@ static bool input_fits(str input, struct err *err)
 
 static void log_mode(const struct matcher_parser *p, str input)
 {
-    if (!p->log)
-        return;
-    struct log_attr input_attr = LOG_STR("input", input), origin = LOG_C("origin", p->origin);
-    switch (p->mode) {
-    case MATCHER_FALLBACK:
-        log_debug(p->log,
-                  "Parsing with UTF-8 matchers parser, with fallback to classic matchers parser",
-                  input_attr, origin);
-        return;
-    case MATCHER_UTF8:
-        log_debug(p->log, "Parsing with UTF-8 matchers parser", input_attr, origin);
-        return;
-    case MATCHER_CLASSIC:
-        log_debug(p->log, "Parsing with classic matchers parser", input_attr, origin);
-        return;
-    }
+    static const char *const PARSERS[] = {
+        [MATCHER_FALLBACK] =
+            "Parsing with UTF-8 matchers parser, with fallback to classic matchers parser",
+        [MATCHER_UTF8] = "Parsing with UTF-8 matchers parser",
+        [MATCHER_CLASSIC] = "Parsing with classic matchers parser",
+    };
+    if (p->log)
+        log_write(p->log, LOG_DEBUG, LOG_WHERE, str_c(PARSERS[p->mode]),
+                  LOG_ATTRS(LOG_STR("input", input), LOG_C("origin", p->origin)));
 }
 
 bool matcher_parse(const struct matcher_parser *p, str input, struct arena *mem,
@@ -148,7 +109,16 @@ bool matcher_parse(const struct matcher_parser *p, str input, struct arena *mem,
         return err_set(err, ERR_SYNTAX, "unexpected open or close brace: %.*s", STR(input));
     if (p->mode == MATCHER_UTF8)
         return matcher_parse_utf8(input, mem, ret, err);
-    return parse_one_fallback(p, input, mem, ret, err);
+    struct matcher items[2];
+    struct matchers utf8 = {&items[0], 1}, classic = {&items[1], 1};
+    struct err utf8_err = ERR_INIT;
+    bool has_utf8 = matcher_parse_utf8(input, mem, utf8.items, &utf8_err);
+    bool has_classic = matcher_parse_classic(input, mem, classic.items, err);
+    const struct matchers *chosen =
+        choose(p, input, has_utf8 ? &utf8 : NULL, &utf8_err, has_classic ? &classic : NULL, err);
+    if (chosen)
+        *ret = chosen->items[0];
+    return chosen != NULL;
 }
 
 bool matchers_parse(const struct matcher_parser *p, str input, struct arena *mem,
@@ -161,5 +131,13 @@ bool matchers_parse(const struct matcher_parser *p, str input, struct arena *mem
         return matchers_parse_classic(input, mem, ret, err);
     if (p->mode == MATCHER_UTF8)
         return matchers_parse_utf8(input, mem, ret, err);
-    return parse_list_fallback(p, input, mem, ret, err);
+    struct matchers utf8, classic;
+    struct err utf8_err = ERR_INIT;
+    bool has_utf8 = matchers_parse_utf8(input, mem, &utf8, &utf8_err);
+    bool has_classic = matchers_parse_classic(input, mem, &classic, err);
+    const struct matchers *chosen =
+        choose(p, input, has_utf8 ? &utf8 : NULL, &utf8_err, has_classic ? &classic : NULL, err);
+    if (chosen)
+        *ret = *chosen;
+    return chosen != NULL;
 }

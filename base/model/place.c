@@ -35,10 +35,8 @@ static str usual_name(str name)
     static const char *const SUFFIXES[] = {"_id", "_name", ".name", "Id", "ID", "Name"};
     if (str_eq(name, S("job_name"))) // this is a Kubernetes Job, and `job` is a scrape job
         return name;
-    for (size_t i = 0; i < ARRAY_LEN(PREFIXES); i++) {
-        if (str_starts(name, str_c(PREFIXES[i])))
-            name = str_skip(name, strlen(PREFIXES[i]));
-    }
+    for (size_t i = 0; i < ARRAY_LEN(PREFIXES); i++)
+        str_take_prefix(&name, str_c(PREFIXES[i]));
     for (size_t i = 0; i < ARRAY_LEN(SUFFIXES); i++) {
         if (str_ends(name, str_c(SUFFIXES[i])))
             return str_slice(name, 0, name.n - strlen(SUFFIXES[i]));

@@ -13,15 +13,13 @@ static str joined(const struct relabel_rule *r, const struct label_list *l)
 {
     if (r->source_count < 2)
         return r->source_count ? label_list_get(l, r->sources[0]) : (str){0};
-    struct buf text = {0};
+    defer(buf_done) struct buf text = {0};
     for (size_t i = 0; i < r->source_count; i++) {
         if (i)
             buf_put(&text, r->separator);
         buf_put(&text, label_list_get(l, r->sources[i]));
     }
-    str s = arena_str(l->mem, buf_str(&text));
-    buf_done(&text);
-    return s;
+    return arena_str(l->mem, buf_str(&text));
 }
 
 static bool is_match(const struct relabel_rule *r, str value)
@@ -46,11 +44,9 @@ static void find_groups(const struct relabel_rule *r, str value, struct groups *
 static str expanded(const struct relabel_rule *r, str template, str value, const struct groups *g,
                     struct arena *mem)
 {
-    struct buf text = {0};
+    defer(buf_done) struct buf text = {0};
     regex_expand(r->whole.plain, template, value, g->spans, g->count, &text);
-    str s = arena_str(mem, buf_str(&text));
-    buf_done(&text);
-    return s;
+    return arena_str(mem, buf_str(&text));
 }
 
 void buf_put_label_references(struct buf *b, str replacement, const struct label_list *labels)
@@ -74,11 +70,9 @@ static str filled_replacement(const struct relabel_rule *r, const struct label_l
 {
     if (!r->replacement_reads)
         return r->replacement;
-    struct buf text = {0};
+    defer(buf_done) struct buf text = {0};
     buf_put_label_references(&text, r->replacement, l);
-    str s = arena_str(l->mem, buf_str(&text));
-    buf_done(&text);
-    return s;
+    return arena_str(l->mem, buf_str(&text));
 }
 
 static void replace(const struct relabel_rule *r, struct label_list *l)
@@ -109,11 +103,9 @@ static void replace(const struct relabel_rule *r, struct label_list *l)
 
 static str with_all_replaced(const struct relabel_rule *r, str value, struct arena *mem)
 {
-    struct buf text = {0};
+    defer(buf_done) struct buf text = {0};
     regex_replace_all(r->search, value, r->replacement, &text);
-    str s = str_eq(buf_str(&text), value) ? value : arena_str(mem, buf_str(&text));
-    buf_done(&text);
-    return s;
+    return str_eq(buf_str(&text), value) ? value : arena_str(mem, buf_str(&text));
 }
 
 static void replace_all(const struct relabel_rule *r, struct label_list *l)
@@ -212,11 +204,10 @@ static void set_case(const struct relabel_rule *r, struct label_list *l,
                      uint32_t (*convert)(uint32_t))
 {
     str value = joined(r, l);
-    struct buf text = {0};
+    defer(buf_done) struct buf text = {0};
     for (size_t i = 0, width; i < value.n; i += width)
         buf_put_rune(&text, convert(utf8_decode(str_skip(value, i), &width)));
     label_list_set(l, r->target, arena_str(l->mem, buf_str(&text)));
-    buf_done(&text);
 }
 
 static void set_from_dotted_name(const struct relabel_rule *r, struct label_list *l)
@@ -225,10 +216,9 @@ static void set_from_dotted_name(const struct relabel_rule *r, struct label_list
     if (!graphite_match(r->match, label_list_get(l, S("__name__")), &matches))
         return;
     for (size_t i = 0; i < r->labels.count; i++) {
-        struct buf text = {0};
+        defer(buf_done) struct buf text = {0};
         graphite_expand(r->labels.items[i].value, &matches, &text);
         label_list_set(l, r->labels.items[i].key, arena_str(l->mem, buf_str(&text)));
-        buf_done(&text);
     }
 }
 

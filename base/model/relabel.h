@@ -42,7 +42,6 @@ extern const struct yaml_struct RELABEL_CONF_YAML;
 yaml_bind_fn relabel_bind_regex; // struct relabel_text
 yaml_bind_fn relabel_bind_if;    // struct relabel_if
 void relabel_print_regex(struct yaml_printer *p, const void *from);
-void relabel_print_if(struct yaml_printer *p, const void *from);
 
 // ---- rules --------------------------------------------------------------------------------------
 

@@ -45,8 +45,7 @@ static bool bind_sources(struct yaml_binder *b, const struct yaml_node *node, vo
 
 static void print_sources(struct yaml_printer *p, const void *from)
 {
-    const struct str_list *list = from;
-    yaml_put_strs(p, list);
+    yaml_put_strs(p, from);
 }
 
 static bool sources_are_absent(const void *from)
@@ -61,27 +60,21 @@ static bool reject_regex(struct yaml_binder *b, const char *go_type)
     return yaml_fail(b, "unexpected type for `regex`: %s; want string or []string", go_type);
 }
 
-static bool put_regex(struct yaml_binder *b, const struct yaml_node *node, struct buf *out);
-
-static bool put_regex_list(struct yaml_binder *b, const struct yaml_node *node, struct buf *out)
-{
-    yaml_each (i, node) {
-        if (i)
-            buf_put_c(out, '|');
-        if (!put_regex(b, node->items[i], out))
-            return false;
-    }
-    return true;
-}
-
 // Writes a scalar as Go prints its decoded value: 0x10 is 16, 1e3 is 1000, null is null.
 static bool put_regex(struct yaml_binder *b, const struct yaml_node *node, struct buf *out)
 {
     bool yes;
     int64_t i;
     double x;
-    if (node->kind == YAML_SEQUENCE)
-        return put_regex_list(b, node, out);
+    if (node->kind == YAML_SEQUENCE) {
+        yaml_each (k, node) {
+            if (k)
+                buf_put_c(out, '|');
+            if (!put_regex(b, node->items[k], out))
+                return false;
+        }
+        return true;
+    }
     if (node->kind == YAML_MAPPING)
         return reject_regex(b, "map[interface {}]interface {}");
     str tag = yaml_short_tag(node);
@@ -135,7 +128,7 @@ void relabel_print_regex(struct yaml_printer *p, const void *from)
 // later, with the rule.
 static bool add_selector(struct yaml_binder *b, str text, const char *what, struct relabel_if *to)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct selector selector;
     struct err err = ERR_INIT;
     bool ok = selector_parse(text, &mem, &selector, &err);
@@ -144,7 +137,6 @@ static bool add_selector(struct yaml_binder *b, str text, const char *what, stru
     else
         yaml_fail(b, "unexpected `match` %s: %.*s", what, STR(err_str(&err)));
     selector_done(&selector);
-    arena_done(&mem);
     return ok;
 }
 
@@ -175,7 +167,7 @@ bool relabel_bind_if(struct yaml_binder *b, const struct yaml_node *node, void *
     return true;
 }
 
-void relabel_print_if(struct yaml_printer *p, const void *from)
+static void relabel_print_if(struct yaml_printer *p, const void *from)
 {
     const struct relabel_if *when = from;
     if (when->texts.count == 1)

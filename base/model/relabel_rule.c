@@ -39,10 +39,9 @@ static bool find_action(str name, enum relabel_action *ret, struct err *err)
             return true;
         }
     }
-    defer(buf_done) struct buf lower = {.max = ERR_TEXT_BYTES}, quoted = {.max = ERR_TEXT_BYTES};
+    defer(buf_done) struct buf lower = {.max = ERR_TEXT_BYTES};
     buf_put_lower(&lower, name);
-    buf_put_quoted(&quoted, buf_str(&lower));
-    return err_set(err, ERR_INVALID, "unknown `action` %.*s", STR(buf_str(&quoted)));
+    return err_set(err, ERR_INVALID, "unknown `action` \"%.*s\"", STR(buf_str(&lower)));
 }
 
 // ---- checks ------------------------------------------------------------------------------------
@@ -249,9 +248,7 @@ static void find_cut(struct relabel_rule *r, str expr)
 
 static bool fail_regex(str expr, struct err *err)
 {
-    defer(buf_done) struct buf quoted = {.max = ERR_TEXT_BYTES};
-    buf_put_quoted(&quoted, expr);
-    return err_wrap(err, "cannot parse `regex` %.*s", STR(buf_str(&quoted)));
+    return err_wrap(err, "cannot parse `regex` \"%.*s\"", STR(expr));
 }
 
 // Compiles the rule's regex. Its anchors are stripped, unless the action is replace_all or
@@ -324,8 +321,7 @@ static bool compile(struct relabel_rule *r, const struct relabel_conf *c, struct
                     struct err *err)
 {
     enum relabel_action action = RELABEL_ACTIONS;
-    struct err no_action = ERR_INIT;
-    bool is_known = find_action(c->action, &action, &no_action);
+    bool is_known = find_action(c->action, &action, err);
     *r = (struct relabel_rule){
         .action = action,
         .sources = copy_strs(&c->source_labels, mem),
@@ -342,9 +338,7 @@ static bool compile(struct relabel_rule *r, const struct relabel_conf *c, struct
     r->replacement_reads = str_contains(r->replacement, S("{{"));
     if (!compile_regex(r, c, mem, err)) // as upstream, a regex error is reported first
         return false;
-    if (!is_known)
-        return err_set(err, no_action.code, "%.*s", STR(err_str(&no_action)));
-    if (!check(c, action, err) || !compile_selectors(r, &c->when, mem, err))
+    if (!is_known || !check(c, action, err) || !compile_selectors(r, &c->when, mem, err))
         return false;
     name_source(r, mem);
     return true;

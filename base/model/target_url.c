@@ -3,15 +3,10 @@
 
 void target_take_apart(str *address, str *scheme, str *path)
 {
-    static const char *const SCHEMES[] = {"http", "https"};
-    for (size_t i = 0; i < ARRAY_LEN(SCHEMES); i++) {
-        str name = str_c(SCHEMES[i]), rest = str_skip(*address, name.n);
-        if (!str_starts(*address, name) || !str_starts(rest, S("://")))
-            continue;
-        *scheme = name;
-        *address = str_skip(rest, 3);
-        break;
-    }
+    if (str_take_prefix(address, S("http://")))
+        *scheme = S("http");
+    else if (str_take_prefix(address, S("https://")))
+        *scheme = S("https");
     size_t slash = str_find(*address, '/');
     if (slash == STR_NONE)
         return;

@@ -27,40 +27,24 @@ static bool bind_interval(struct yaml_binder *b, const struct yaml_node *node, v
            yaml_problem_type(b, node, "time.Duration");
 }
 
-static const char *const FRAME_OPTIONS[] = {"deny", "sameorigin", NULL};
-static const char *const TYPE_OPTIONS[] = {"nosniff", NULL};
-
-static const struct {
-    const char *name;
-    const char *const *values; // NULL: any
-} HEADERS[] = {
-    {"Strict-Transport-Security", NULL}, {"X-Content-Type-Options", TYPE_OPTIONS},
-    {"X-Frame-Options", FRAME_OPTIONS},  {"X-XSS-Protection", NULL},
-    {"Content-Security-Policy", NULL},
-};
-
-static bool check_value(const char *const *values, const struct yaml_str_pair *h, struct err *err)
+static bool check_value(const struct yaml_str_pair *h, const char *values, const char *shown,
+                        struct err *err)
 {
-    defer(buf_done) struct buf list = {0};
-    if (!values || h->value.n == 0)
-        return true;
-    for (size_t i = 0; values[i]; i++) {
-        if (str_eq(h->value, str_c(values[i])))
-            return true;
-        buf_printf(&list, "%s\"%s\"", i ? " " : "", values[i]);
-    }
-    return err_set(err, ERR_INVALID,
-                   "invalid value for %.*s. Expected one of: [%.*s], but got: \"%.*s\"",
-                   STR(h->key), STR(buf_str(&list)), STR(h->value));
+    return h->value.n == 0 || str_is_one_of(h->value, values) ||
+           err_set(err, ERR_INVALID,
+                   "invalid value for %.*s. Expected one of: [%s], but got: \"%.*s\"", STR(h->key),
+                   shown, STR(h->value));
 }
 
 static bool check_header(const struct yaml_str_pair *h, struct err *err)
 {
-    for (size_t i = 0; i < ARRAY_LEN(HEADERS); i++) {
-        if (str_eq(h->key, str_c(HEADERS[i].name)))
-            return check_value(HEADERS[i].values, h, err);
-    }
-    return err_set(err, ERR_INVALID, "HTTP header \"%.*s\" can not be configured", STR(h->key));
+    if (str_eq(h->key, S("X-Content-Type-Options")))
+        return check_value(h, "nosniff", "\"nosniff\"", err);
+    if (str_eq(h->key, S("X-Frame-Options")))
+        return check_value(h, "deny sameorigin", "\"deny\" \"sameorigin\"", err);
+    return str_is_one_of(h->key,
+                         "Strict-Transport-Security X-XSS-Protection Content-Security-Policy") ||
+           err_set(err, ERR_INVALID, "HTTP header \"%.*s\" can not be configured", STR(h->key));
 }
 
 bool webconf_is_bcrypt(str h)
