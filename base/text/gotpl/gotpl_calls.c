@@ -4,7 +4,7 @@
 #include "base/text/unicode.h"
 
 struct called {
-    str name;
+    str name;                // first, for map_eq_str
     const struct node *root; // NULL: it is not defined
     struct called *next;     // in the order in which they were found
 };
@@ -24,16 +24,11 @@ static void calls_done(struct calls *c)
     arena_done(&c->mem);
 }
 
-static bool has_name(const void *item, const void *name)
-{
-    return str_eq(((const struct called *)item)->name, *(const str *)name);
-}
-
 // Records a called template. `from` is the calling node, or NULL for the starting template.
 static void note_called(struct calls *c, str name, const struct node *from)
 {
     uint64_t hash = tpl_name_hash(name);
-    if (map_find(&c->by_name, hash, has_name, &name))
+    if (map_find(&c->by_name, hash, map_eq_str, &name))
         return;
     const struct tpl_tree *tree = tpl_find(c->set, name);
     struct called *called = arena_new(&c->mem, struct called);

@@ -22,37 +22,24 @@ static bool fail_incompatible(struct tpl_call *call, const struct tpl_value *a,
 
 static str shown(struct tpl_call *call, const struct tpl_value *v)
 {
-    struct buf text = {.max = ERR_TEXT_BYTES};
+    struct buf text = {.max = ERR_TEXT_BYTES, .mem = call->mem};
     tpl_put_verb(&text, v, 's');
-    str kept = arena_str(call->mem, buf_str(&text));
-    buf_done(&text);
-    return kept;
+    return buf_str(&text);
 }
 
+// Both values have the same kind. A missing value equals nothing.
 static bool values_equal(const struct tpl_value *a, const struct tpl_value *b)
 {
-    switch (tpl_kind_of(a)) {
-    case TPL_KIND_BOOL:
-        return a->b == b->b;
-    case TPL_KIND_INT:
-        return a->i == b->i;
-    case TPL_KIND_UINT:
-        return a->u == b->u;
-    case TPL_KIND_FLOAT:
-        return a->f == b->f;
-    case TPL_KIND_COMPLEX:
-        return a->c.re == b->c.re && a->c.im == b->c.im;
-    case TPL_KIND_STRING:
+    enum tpl_kind kind = tpl_kind_of(a);
+    if (kind == TPL_KIND_STRING)
         return str_eq(a->s, b->s);
-    case TPL_KIND_NONE:
-    case TPL_KIND_LIST:
-    case TPL_KIND_MAP:
-    case TPL_KIND_STRUCT:
-    case TPL_KIND_ANY:
-    case TPL_KIND_RAW:
-        break;
-    }
-    return false;
+    if (kind == TPL_KIND_INT || kind == TPL_KIND_UINT)
+        return a->u == b->u;
+    if (kind == TPL_KIND_FLOAT)
+        return a->f == b->f;
+    if (kind == TPL_KIND_COMPLEX)
+        return a->c.re == b->c.re && a->c.im == b->c.im;
+    return kind == TPL_KIND_BOOL && a->b == b->b;
 }
 
 static bool times_are_same(const struct gotime *a, const struct gotime *b)
@@ -149,81 +136,54 @@ bool tpl_fn_eq(TPL_ARGS)
     return true;
 }
 
-bool tpl_fn_ne(TPL_ARGS)
+static bool negate(struct tpl_value *result) // always returns true
 {
-    if (!tpl_fn_eq(call, args, count, ret, err))
-        return false;
-    ret->b = !ret->b;
+    result->b = !result->b;
     return true;
 }
 
-static bool is_less(struct tpl_call *call, const struct tpl_value *args, bool *ret, struct err *err)
+bool tpl_fn_ne(TPL_ARGS)
+{
+    return tpl_fn_eq(call, args, count, ret, err) && negate(ret);
+}
+
+bool tpl_fn_lt(TPL_ARGS)
 {
     struct tpl_value a = tpl_unwrapped(args[0]), b = tpl_unwrapped(args[1]);
     enum tpl_kind ka = tpl_kind_of(&a), kb = tpl_kind_of(&b);
     if (!is_basic(ka) || !is_basic(kb))
         return err_set(err, ERR_INVALID, "invalid type for comparison");
     if (ka == TPL_KIND_INT && kb == TPL_KIND_UINT)
-        *ret = a.i < 0 || (uint64_t)a.i < b.u;
+        *ret = tpl_bool(a.i < 0 || (uint64_t)a.i < b.u);
     else if (ka == TPL_KIND_UINT && kb == TPL_KIND_INT)
-        *ret = b.i >= 0 && a.u < (uint64_t)b.i;
+        *ret = tpl_bool(b.i >= 0 && a.u < (uint64_t)b.i);
     else if (ka != kb)
         return fail_incompatible(call, &a, &b, err);
     else if (ka == TPL_KIND_BOOL || ka == TPL_KIND_COMPLEX)
         return err_set(err, ERR_INVALID, "invalid type for comparison");
     else if (ka == TPL_KIND_INT)
-        *ret = a.i < b.i;
+        *ret = tpl_bool(a.i < b.i);
     else if (ka == TPL_KIND_UINT)
-        *ret = a.u < b.u;
+        *ret = tpl_bool(a.u < b.u);
     else if (ka == TPL_KIND_FLOAT)
-        *ret = a.f < b.f;
+        *ret = tpl_bool(a.f < b.f);
     else
-        *ret = str_cmp(a.s, b.s) < 0;
+        *ret = tpl_bool(str_cmp(a.s, b.s) < 0);
     return true;
-}
-
-static bool is_less_or_equal(struct tpl_call *call, const struct tpl_value *args, bool *ret,
-                             struct err *err)
-{
-    struct tpl_value equal;
-    if (!is_less(call, args, ret, err))
-        return false;
-    if (*ret)
-        return true;
-    if (!tpl_fn_eq(call, args, 2, &equal, err))
-        return false;
-    *ret = equal.b;
-    return true;
-}
-
-bool tpl_fn_lt(TPL_ARGS)
-{
-    bool is_true = false;
-    bool is_good = is_less(call, args, &is_true, err);
-    *ret = tpl_bool(is_true);
-    return is_good;
 }
 
 bool tpl_fn_le(TPL_ARGS)
 {
-    bool is_true = false;
-    bool is_good = is_less_or_equal(call, args, &is_true, err);
-    *ret = tpl_bool(is_true);
-    return is_good;
+    return tpl_fn_lt(call, args, count, ret, err) &&
+           (ret->b || tpl_fn_eq(call, args, count, ret, err));
 }
 
 bool tpl_fn_gt(TPL_ARGS) // the negation of le, so it is true for NaN, as in Go
 {
-    bool is_true = false;
-    bool is_good = is_less_or_equal(call, args, &is_true, err);
-    *ret = tpl_bool(!is_true);
-    return is_good;
+    return tpl_fn_le(call, args, count, ret, err) && negate(ret);
 }
 
 bool tpl_fn_ge(TPL_ARGS)
 {
-    bool is_true = false;
-    bool is_good = is_less(call, args, &is_true, err);
-    *ret = tpl_bool(!is_true);
-    return is_good;
+    return tpl_fn_lt(call, args, count, ret, err) && negate(ret);
 }

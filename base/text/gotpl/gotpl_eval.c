@@ -3,14 +3,6 @@
 // step by step, so the order of the checks matters.
 #include "base/core/alloc.h"
 #include "base/text/gotpl/gotpl_exec.h"
-#include "base/text/unicode.h"
-
-static bool fail_quoted(struct tpl_exec *e, const char *before, str name)
-{
-    defer(buf_done) struct buf quoted = {0};
-    buf_put_quoted(&quoted, name);
-    return exec_fail(e, ERR_INVALID, "%s%.*s", before, STR(buf_str(&quoted)));
-}
 
 // Returns the static type as Go's reflection names it: "interface {}" for a value in an `any`.
 static str static_type_name(struct tpl_exec *e, const struct tpl_value *v)
@@ -30,9 +22,7 @@ static bool ideal_constant(struct tpl_exec *e, const struct node *n, struct tpl_
     bool is_char = literal.n && literal.p[0] == '\'';
     bool is_hex = literal.n > 2 && literal.p[0] == '0' && (literal.p[1] | 0x20) == 'x' &&
                   str_find(literal, 'p') == STR_NONE && str_find(literal, 'P') == STR_NONE;
-    bool looks_float = false;
-    for (size_t i = 0; i < literal.n; i++)
-        looks_float |= char_is_one_of(literal.p[i], ".eEpP");
+    bool looks_float = str_find_any(literal, 0, ".eEpP") != STR_NONE;
     if (x->is_complex)
         *ret = (struct tpl_value){.type = &TPL_COMPLEX, .c = {x->re, x->im}};
     else if (x->is_float && !is_hex && !is_char && looks_float)
@@ -93,11 +83,7 @@ static bool check_type(struct tpl_exec *e, struct tpl_value *v, const struct tpl
     }
     if (type->kind == TPL_KIND_RAW)
         return true;
-    if (type->kind == TPL_KIND_ANY) {
-        v->is_slot = false;
-        return true;
-    }
-    if (v->type && tpl_assignable(v, type)) {
+    if (type->kind == TPL_KIND_ANY || (v->type && tpl_assignable(v, type))) {
         v->is_slot = false;
         return true;
     }
@@ -108,12 +94,6 @@ static bool check_type(struct tpl_exec *e, struct tpl_value *v, const struct tpl
     struct tpl_value inside = v->type ? tpl_unwrapped(*v) : *v;
     return exec_fail(e, ERR_INVALID, "wrong type for value; expected %.*s; got %.*s",
                      STR(type->name), STR(static_type_name(e, &inside)));
-}
-
-static bool literal_for_any(struct tpl_exec *e, const struct node *n, struct tpl_value *ret)
-{
-    e->node = n;
-    return exec_literal(e, n, ret);
 }
 
 // Evaluates a literal as an argument of the given type.
@@ -153,7 +133,7 @@ static bool literal_for(struct tpl_exec *e, const struct node *n, const struct t
         break;
     case TPL_KIND_ANY:
     case TPL_KIND_RAW:
-        return literal_for_any(e, n, ret);
+        return exec_literal(e, n, ret);
     case TPL_KIND_NONE:
     case TPL_KIND_LIST:
     case TPL_KIND_MAP:
@@ -173,49 +153,25 @@ static bool eval_arg(struct tpl_exec *e, const struct node *n, const struct tpl_
     static const struct exec_args NO_ARGS;
     e->node = n;
     *ret = tpl_nothing();
-    bool is_good = false;
-    switch (n->kind) {
-    case NODE_DOT:
-        *ret = e->dot;
-        is_good = true;
-        break;
-    case NODE_NIL:
+    if (n->kind == NODE_BOOL || n->kind == NODE_NUMBER || n->kind == NODE_STRING)
+        return literal_for(e, n, type, ret);
+    if (n->kind == NODE_NIL) {
         if (!can_be_nil(type))
             return exec_fail(e, ERR_INVALID, "cannot assign nil to %.*s", STR(type->name));
         *ret = nil_of(type);
         return true;
-    case NODE_FIELD:
-    case NODE_CHAIN:
-        is_good = exec_chain(e, n, &NO_ARGS, ret);
-        break;
-    case NODE_VARIABLE:
-        is_good = n->chain.name_count > 1 ? exec_chain(e, n, &NO_ARGS, ret)
-                                          : exec_variable(e, n->chain.names[0], ret);
-        break;
-    case NODE_PIPE:
-        is_good = exec_pipeline(e, n, ret);
-        break;
-    case NODE_IDENT:
-        is_good = exec_function(e, n, n, &NO_ARGS, ret);
-        break;
-    case NODE_BOOL:
-    case NODE_NUMBER:
-    case NODE_STRING:
-        return literal_for(e, n, type, ret);
-    case NODE_TEXT:
-    case NODE_ACTION:
-    case NODE_IF:
-    case NODE_WITH:
-    case NODE_RANGE:
-    case NODE_TEMPLATE:
-    case NODE_BREAK:
-    case NODE_CONTINUE:
-    case NODE_LIST:
-    case NODE_COMMAND:
-    case NODE_END:
-    case NODE_ELSE:
-        return exec_fail(e, ERR_INVALID, "can't handle %.*s", STR(exec_node_text(e, n)));
     }
+    bool is_good = true;
+    if (n->kind == NODE_DOT)
+        *ret = e->dot;
+    else if (n->kind == NODE_PIPE)
+        is_good = exec_pipeline(e, n, ret);
+    else if (n->kind == NODE_IDENT)
+        is_good = exec_function(e, n, n, &NO_ARGS, ret);
+    else if (n->kind == NODE_VARIABLE && n->chain.name_count == 1)
+        is_good = exec_variable(e, n->chain.names[0], ret);
+    else // a FIELD, a CHAIN, or a VARIABLE with fields
+        is_good = exec_chain(e, n, &NO_ARGS, ret);
     return is_good && check_type(e, ret, type);
 }
 
@@ -384,14 +340,12 @@ static const struct tpl_field *find_field(const struct tpl_type *type, const voi
     return NULL;
 }
 
-static bool struct_field(struct tpl_exec *e, const struct tpl_value *v, str name, bool has_args,
-                         bool *ret_is_known, struct tpl_value *ret)
+// `obj` is the struct that contains the field: v's, or one that is embedded in it.
+static bool struct_field(struct tpl_exec *e, const struct tpl_value *v,
+                         const struct tpl_field *field, const void *obj, bool has_args,
+                         struct tpl_value *ret)
 {
-    const void *obj = NULL;
-    const struct tpl_field *field = find_field(v->type, v->obj, name, &obj);
-    *ret_is_known = field != NULL;
-    if (!field)
-        return true;
+    str name = field->name;
     if (field->is_hidden)
         return exec_fail(e, ERR_INVALID, "%.*s is an unexported field of struct type %.*s",
                          STR(name), STR(static_type_name(e, v)));
@@ -420,7 +374,8 @@ static bool map_entry(struct tpl_exec *e, const struct tpl_value *v, str name, b
     case TPL_MISSING_ERROR:
         break;
     }
-    return fail_quoted(e, "map has no entry for key ", name);
+    return exec_fail(e, ERR_INVALID, "map has no entry for key %.*s",
+                     STR(tpl_quoted(e->mem, name)));
 }
 
 // Evaluates v.name. Only the last name of a chain gets arguments.
@@ -430,7 +385,8 @@ static bool eval_field(struct tpl_exec *e, const struct node *n, str name,
 {
     if (!v->type && !v->is_slot) {
         if (e->set->options.missing_key == TPL_MISSING_ERROR)
-            return fail_quoted(e, "nil data; no entry for key ", name);
+            return exec_fail(e, ERR_INVALID, "nil data; no entry for key %.*s",
+                             STR(tpl_quoted(e->mem, name)));
         *ret = tpl_nothing();
         return true;
     }
@@ -444,11 +400,10 @@ static bool eval_field(struct tpl_exec *e, const struct node *n, str name,
     }
     bool has_args = args->count > 0 || args->final;
     if (v->type->kind == TPL_KIND_STRUCT && !v->is_nil) {
-        bool is_known;
-        if (!struct_field(e, v, name, has_args, &is_known, ret))
-            return false;
-        if (is_known)
-            return true;
+        const void *obj = NULL;
+        const struct tpl_field *field = find_field(v->type, v->obj, name, &obj);
+        if (field)
+            return struct_field(e, v, field, obj, has_args, ret);
     } else if (v->type->kind == TPL_KIND_MAP && v->type->key == &TPL_STRING) {
         return map_entry(e, v, name, has_args, ret);
     }

@@ -4,7 +4,6 @@
 
 #include "base/text/gotpl/gotpl_exec.h"
 #include "base/text/gotpl/gotpl_internal.h"
-#include "base/text/unicode.h"
 
 enum walk {
     WALK_ON,
@@ -17,8 +16,6 @@ enum walk {
 
 bool exec_fail(struct tpl_exec *e, enum err_code code, const char *fmt, ...)
 {
-    defer(buf_done) struct buf quoted = {0};
-    buf_put_quoted(&quoted, e->tree->name);
     char message[ERR_TEXT_BYTES];
     va_list args;
     va_start(args, fmt);
@@ -27,13 +24,11 @@ bool exec_fail(struct tpl_exec *e, enum err_code code, const char *fmt, ...)
     if (!e->node)
         return err_set(e->err, code, "template: %.*s: %s", STR(e->tree->name), message);
 
-    defer(buf_done) struct buf shown = {.max = ERR_TEXT_BYTES};
-    node_put(&shown, e->node);
     uint32_t line, column;
     node_locate(e->node, &line, &column);
     return err_set(e->err, code, "template: %.*s:%u:%u: executing %.*s at <%.*s>: %s",
-                   STR(e->node->source->name), line, column, STR(buf_str(&quoted)),
-                   STR(buf_str(&shown)), message);
+                   STR(e->node->source->name), line, column, STR(tpl_quoted(e->mem, e->tree->name)),
+                   STR(exec_node_text(e, e->node)), message);
 }
 
 // Counts one step. Fails if the run has exceeded its step, memory or output limit.
@@ -66,7 +61,7 @@ static void leave(struct tpl_exec *e)
 
 // ---- variables --------------------------------------------------------------------------------
 
-void exec_push(struct tpl_exec *e, str name, struct tpl_value value)
+static void exec_push(struct tpl_exec *e, str name, struct tpl_value value)
 {
     if (e->var_count == e->var_cap) {
         e->var_cap *= 2;
@@ -77,26 +72,30 @@ void exec_push(struct tpl_exec *e, str name, struct tpl_value value)
     e->vars[e->var_count++] = (struct exec_variable){name, value};
 }
 
-static bool set_variable(struct tpl_exec *e, str name, const struct tpl_value *value)
+static struct tpl_value *find_variable(struct tpl_exec *e, str name) // or fails with NULL
 {
     for (size_t i = e->var_count; i-- > e->var_base;) {
-        if (str_eq(e->vars[i].name, name)) {
-            e->vars[i].value = *value;
-            return true;
-        }
+        if (str_eq(e->vars[i].name, name))
+            return &e->vars[i].value;
     }
-    return exec_fail(e, ERR_INVALID, "undefined variable: %.*s", STR(name));
+    exec_fail(e, ERR_INVALID, "undefined variable: %.*s", STR(name));
+    return NULL;
+}
+
+static bool set_variable(struct tpl_exec *e, str name, const struct tpl_value *value)
+{
+    struct tpl_value *variable = find_variable(e, name);
+    if (variable)
+        *variable = *value;
+    return variable;
 }
 
 bool exec_variable(struct tpl_exec *e, str name, struct tpl_value *ret)
 {
-    for (size_t i = e->var_count; i-- > e->var_base;) {
-        if (str_eq(e->vars[i].name, name)) {
-            *ret = e->vars[i].value;
-            return true;
-        }
-    }
-    return exec_fail(e, ERR_INVALID, "undefined variable: %.*s", STR(name));
+    const struct tpl_value *variable = find_variable(e, name);
+    if (variable)
+        *ret = *variable;
+    return variable;
 }
 
 // ---- pipelines --------------------------------------------------------------------------------
@@ -122,41 +121,17 @@ static bool eval_command(struct tpl_exec *e, const struct node *command,
 {
     const struct node *first = command->command.args[0];
     struct exec_args args = {command->command.args + 1, command->command.arg_count - 1, final};
-    switch (first->kind) {
-    case NODE_FIELD:
-    case NODE_CHAIN:
+    if (first->kind == NODE_FIELD || first->kind == NODE_CHAIN ||
+        (first->kind == NODE_VARIABLE && first->chain.name_count > 1))
         return exec_chain(e, first, &args, ret);
-    case NODE_IDENT:
+    if (first->kind == NODE_IDENT)
         return exec_function(e, first, command, &args, ret);
-    case NODE_PIPE:
+    if (first->kind == NODE_PIPE)
         return reject_arguments(e, command, final) && exec_pipeline(e, first, ret);
-    case NODE_VARIABLE:
-        if (first->chain.name_count > 1)
-            return exec_chain(e, first, &args, ret);
-        e->node = first;
+    e->node = first;
+    if (first->kind == NODE_VARIABLE)
         return exec_variable(e, first->chain.names[0], ret) && reject_arguments(e, command, final);
-    case NODE_BOOL:
-    case NODE_NUMBER:
-    case NODE_STRING:
-    case NODE_DOT:
-    case NODE_NIL:
-        e->node = first;
-        return reject_arguments(e, command, final) && exec_literal(e, first, ret);
-    case NODE_TEXT:
-    case NODE_ACTION:
-    case NODE_IF:
-    case NODE_WITH:
-    case NODE_RANGE:
-    case NODE_TEMPLATE:
-    case NODE_BREAK:
-    case NODE_CONTINUE:
-    case NODE_LIST:
-    case NODE_COMMAND:
-    case NODE_END:
-    case NODE_ELSE:
-        break;
-    }
-    return exec_fail(e, ERR_INVALID, "can't evaluate command");
+    return reject_arguments(e, command, final) && exec_literal(e, first, ret);
 }
 
 bool exec_pipeline(struct tpl_exec *e, const struct node *pipe, struct tpl_value *ret)
@@ -350,7 +325,7 @@ static const struct tpl_tree *find_tree(const struct tpl_exec *e, str name)
 {
     if (!e->escaped)
         return tpl_find(e->set, name);
-    return map_find(e->escaped, tpl_name_hash(name), tpl_tree_has_name, &name);
+    return map_find(e->escaped, tpl_name_hash(name), map_eq_str, &name);
 }
 
 // Runs a template, after its prelude: the variable declarations from tpl_set_head.
@@ -367,9 +342,8 @@ static enum walk walk_template(struct tpl_exec *e, const struct node *n)
     e->node = n;
     const struct tpl_tree *tree = find_tree(e, n->branch.name);
     if (!tree) {
-        defer(buf_done) struct buf name = {0};
-        buf_put_quoted(&name, n->branch.name);
-        exec_fail(e, ERR_INVALID, "template %.*s not defined", STR(buf_str(&name)));
+        exec_fail(e, ERR_INVALID, "template %.*s not defined",
+                  STR(tpl_quoted(e->mem, n->branch.name)));
         return WALK_FAILED;
     }
     if (e->budget->depth_left == 0) {
@@ -400,44 +374,22 @@ static enum walk walk_template(struct tpl_exec *e, const struct node *n)
     return WALK_ON;
 }
 
+// Runs one node of a list.
 static enum walk walk(struct tpl_exec *e, const struct node *n)
 {
-    switch (n->kind) {
-    case NODE_TEXT:
+    if (n->kind == NODE_TEXT) {
         buf_put(e->out, n->text);
         return WALK_ON;
-    case NODE_ACTION:
-        return walk_action(e, n);
-    case NODE_IF:
-    case NODE_WITH:
-        return walk_if_or_with(e, n);
-    case NODE_RANGE:
-        return walk_range(e, n);
-    case NODE_TEMPLATE:
-        return walk_template(e, n);
-    case NODE_BREAK:
-        return WALK_BREAK;
-    case NODE_CONTINUE:
-        return WALK_CONTINUE;
-    case NODE_LIST:
-        return walk_list(e, n);
-    case NODE_PIPE:
-    case NODE_COMMAND:
-    case NODE_BOOL:
-    case NODE_NUMBER:
-    case NODE_STRING:
-    case NODE_DOT:
-    case NODE_NIL:
-    case NODE_FIELD:
-    case NODE_VARIABLE:
-    case NODE_IDENT:
-    case NODE_CHAIN:
-    case NODE_END:
-    case NODE_ELSE:
-        break;
     }
-    exec_fail(e, ERR_INVALID, "unknown node");
-    return WALK_FAILED;
+    if (n->kind == NODE_ACTION)
+        return walk_action(e, n);
+    if (n->kind == NODE_IF || n->kind == NODE_WITH)
+        return walk_if_or_with(e, n);
+    if (n->kind == NODE_RANGE)
+        return walk_range(e, n);
+    if (n->kind == NODE_TEMPLATE)
+        return walk_template(e, n);
+    return n->kind == NODE_BREAK ? WALK_BREAK : WALK_CONTINUE;
 }
 
 static enum walk walk_list(struct tpl_exec *e, const struct node *list)
@@ -480,7 +432,7 @@ static bool execute(const struct tpl_set *set, bool is_html, str name, const str
     const struct map *escaped = is_html ? &set->prepared : NULL;
     const struct tpl_tree *tree = NULL;
     if (is_html) {
-        tree = map_find(escaped, tpl_name_hash(name), tpl_tree_has_name, &name);
+        tree = map_find(escaped, tpl_name_hash(name), map_eq_str, &name);
         if (!tree) {
             escaped = &escaped_now;
             tree = tpl_escape(set, name, run->mem, &escaped_now, err);

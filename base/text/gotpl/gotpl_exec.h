@@ -47,7 +47,6 @@ bool exec_fail(struct tpl_exec *e, enum err_code code, const char *fmt, ...) PRI
 str exec_node_text(struct tpl_exec *e, const struct node *n); // for an error
 bool exec_step(struct tpl_exec *e);
 
-void exec_push(struct tpl_exec *e, str name, struct tpl_value value);
 bool exec_variable(struct tpl_exec *e, str name, struct tpl_value *ret);
 
 bool exec_pipeline(struct tpl_exec *e, const struct node *pipe, struct tpl_value *ret);

@@ -84,25 +84,14 @@ static bool take_int_operand(struct format *t, int *ret)
 static void take_flags(struct format *t, struct gofmt *f)
 {
     for (; t->at < t->s.n; t->at++) {
-        switch (t->s.p[t->at]) {
-        case '#':
-            f->sharp = true;
-            break;
-        case '0':
-            f->zero = true;
-            break;
-        case '+':
-            f->plus = true;
-            break;
-        case '-':
-            f->minus = true;
-            break;
-        case ' ':
-            f->space = true;
-            break;
-        default:
+        char c = t->s.p[t->at];
+        if (!char_is_one_of(c, "#0+- "))
             return;
-        }
+        f->sharp |= c == '#';
+        f->zero |= c == '0';
+        f->plus |= c == '+';
+        f->minus |= c == '-';
+        f->space |= c == ' ';
     }
 }
 

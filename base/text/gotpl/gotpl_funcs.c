@@ -16,28 +16,14 @@ static bool invalid(struct err *err, const char *what)
 static bool fn_len(TPL_ARGS)
 {
     const struct tpl_value *v = &args[0];
-    switch (tpl_kind_of(v)) {
-    case TPL_KIND_STRING:
-        *ret = tpl_int((int64_t)v->s.n);
-        return true;
-    case TPL_KIND_LIST:
-    case TPL_KIND_MAP:
-        *ret = tpl_int(v->count);
-        return true;
-    case TPL_KIND_NONE:
+    enum tpl_kind kind = tpl_kind_of(v);
+    if (kind == TPL_KIND_NONE)
         return invalid(err, v->is_slot ? "len of nil pointer"
                                        : "reflect: call of reflect.Value.Type on zero Value");
-    case TPL_KIND_BOOL:
-    case TPL_KIND_INT:
-    case TPL_KIND_UINT:
-    case TPL_KIND_FLOAT:
-    case TPL_KIND_COMPLEX:
-    case TPL_KIND_STRUCT:
-    case TPL_KIND_ANY:
-    case TPL_KIND_RAW:
-        break;
-    }
-    return err_set(err, ERR_INVALID, "len of type %.*s", STR(tpl_type_name(call->mem, v)));
+    if (kind != TPL_KIND_STRING && kind != TPL_KIND_LIST && kind != TPL_KIND_MAP)
+        return err_set(err, ERR_INVALID, "len of type %.*s", STR(tpl_type_name(call->mem, v)));
+    *ret = tpl_int(kind == TPL_KIND_STRING ? (int64_t)v->s.n : v->count);
+    return true;
 }
 
 // Validates an index into `max` elements. As in Go, `max` itself is accepted here.
@@ -225,28 +211,20 @@ static void put_js_escaped(struct buf *b, str s)
     }
 }
 
-static bool escape(struct tpl_call *call, void (*put)(struct buf *, str),
-                   const struct tpl_value *args, size_t count, struct tpl_value *ret,
-                   struct err *err)
-{
-    struct buf text = TPL_RESULT(call);
-    put(&text, tpl_joined(call->mem, args, count));
-    return tpl_return(&text, ret, err);
-}
-
 static bool fn_html(TPL_ARGS)
 {
-    return escape(call, put_html_escaped, args, count, ret, err);
+    return tpl_return_mapped(call, put_html_escaped, tpl_joined(call->mem, args, count), ret, err);
 }
 
 static bool fn_js(TPL_ARGS)
 {
-    return escape(call, put_js_escaped, args, count, ret, err);
+    return tpl_return_mapped(call, put_js_escaped, tpl_joined(call->mem, args, count), ret, err);
 }
 
 static bool fn_urlquery(TPL_ARGS)
 {
-    return escape(call, buf_put_query_escaped, args, count, ret, err);
+    return tpl_return_mapped(call, buf_put_query_escaped, tpl_joined(call->mem, args, count), ret,
+                             err);
 }
 
 // ---- the table --------------------------------------------------------------------------------

@@ -3,10 +3,8 @@
 // html/template/escape.go). It works on copies of the nodes, because parsed trees are shared and
 // one template may need different escaping in each context and each clone.
 #include "base/text/gotpl/gotpl_html.h"
-#include "base/core/alloc.h"
 #include "base/core/utf8.h"
 #include "base/core/vec.h"
-#include "base/text/unicode.h"
 
 // The work limit for escaping one template, in nodes and pieces of text; a nested range body counts
 // each time it is analysed.
@@ -48,13 +46,6 @@ struct escaper {
 static struct html_context escape_list(struct escaper *e, struct html_context c,
                                        const struct node *list, struct node **ret);
 
-static str copy_quoted(struct escaper *e, str s)
-{
-    defer(buf_done) struct buf quoted = {0};
-    buf_put_quoted(&quoted, s);
-    return arena_str(e->mem, buf_str(&quoted));
-}
-
 // ---- joining ----------------------------------------------------------------------------------
 
 static struct html_context join(struct escaper *e, struct html_context a, struct html_context b,
@@ -94,8 +85,7 @@ static struct html_context join(struct escaper *e, struct html_context a, struct
 static struct html_context prefixed(struct escaper *e, struct html_context c, uint32_t line,
                                     const char *words)
 {
-    struct html_error *error = arena_new(e->mem, struct html_error);
-    *error = *c.error;
+    struct html_error *error = arena_copy(e->mem, c.error, 1);
     error->line = line;
     error->text = arena_printf(e->mem, "%s%.*s", words, STR(c.error->text));
     c.error = error;
@@ -146,15 +136,6 @@ static struct derived *find_derived(struct escaper *e, str name)
     return NULL;
 }
 
-static bool was_called(const struct escaper *e, size_t since, str name)
-{
-    for (size_t i = since; i < e->called.count; i++) {
-        if (str_eq(e->called.items[i], name))
-            return true;
-    }
-    return false;
-}
-
 // Escapes a template's body. A recursive call in the body needs the body's end context before that
 // is known, so the end context is assumed to equal the start context. The template variants that
 // are escaped meanwhile are kept only if the assumption held, or if there was no recursive call.
@@ -169,8 +150,9 @@ static bool try_body(struct escaper *e, struct derived *d, const struct node *ro
     e->loop = NULL;
     *ret = escape_list(e, start, root, &copy);
     e->loop = loop;
-    bool is_good = ret->state != ST_ERROR &&
-                   (!was_called(e, called_count, d->tree.name) || html_context_eq(ret, &start));
+    bool is_recursive =
+        str_is_among(d->tree.name, e->called.items + called_count, e->called.count - called_count);
+    bool is_good = ret->state != ST_ERROR && (!is_recursive || html_context_eq(ret, &start));
     if (is_good) {
         d->tree.root = copy;
     } else {
@@ -196,10 +178,9 @@ static struct html_context escape_tree(struct escaper *e, struct html_context c,
                                        const struct node *node, str name, uint32_t line,
                                        str *ret_name)
 {
-    struct buf mangled = {0};
+    struct buf mangled = {.mem = e->mem};
     html_context_mangle(&mangled, &c, name);
-    *ret_name = arena_str(e->mem, buf_str(&mangled));
-    buf_done(&mangled);
+    *ret_name = buf_str(&mangled);
     vec_push(&e->called, *ret_name);
     struct derived *known = find_derived(e, *ret_name);
     if (known)
@@ -207,7 +188,7 @@ static struct html_context escape_tree(struct escaper *e, struct html_context c,
     const struct tpl_tree *tree = tpl_find(e->set, name);
     if (!tree)
         return html_error_at(e->mem, node, line, "no such template %.*s",
-                             STR(copy_quoted(e, name)));
+                             STR(tpl_quoted(e->mem, name)));
 
     struct derived *d = derived_new(e, *ret_name, tree);
     struct html_context end, again;
@@ -274,41 +255,15 @@ static struct html_context escape_branch(struct escaper *e, struct html_context 
 // Escapes a node in place. The node must be a copy.
 static struct html_context escape_node(struct escaper *e, struct html_context c, struct node *n)
 {
-    str name;
-    switch (n->kind) {
-    case NODE_ACTION:
+    if (n->kind == NODE_ACTION)
         return html_escape_action(c, n, e->mem);
-    case NODE_TEXT:
+    if (n->kind == NODE_TEXT)
         return html_escape_text(c, n, e->mem);
-    case NODE_IF:
-    case NODE_WITH:
-    case NODE_RANGE:
-        return escape_branch(e, c, n);
-    case NODE_TEMPLATE:
-        c = escape_tree(e, c, n, n->branch.name, n->line, &name);
-        n->branch.name = name;
-        return c;
-    case NODE_BREAK:
-    case NODE_CONTINUE:
+    if (n->kind == NODE_TEMPLATE)
+        return escape_tree(e, c, n, n->branch.name, n->line, &n->branch.name);
+    if (n->kind == NODE_BREAK || n->kind == NODE_CONTINUE)
         return leave_loop(e, c, n);
-    case NODE_LIST:
-        return escape_list(e, c, n, &n);
-    case NODE_PIPE:
-    case NODE_COMMAND:
-    case NODE_BOOL:
-    case NODE_NUMBER:
-    case NODE_STRING:
-    case NODE_DOT:
-    case NODE_NIL:
-    case NODE_FIELD:
-    case NODE_VARIABLE:
-    case NODE_IDENT:
-    case NODE_CHAIN:
-    case NODE_END:
-    case NODE_ELSE:
-        break;
-    }
-    return c;
+    return escape_branch(e, c, n);
 }
 
 // Copies the list and escapes the copy. As in Go, it continues after an error, so the error of a
@@ -316,8 +271,7 @@ static struct html_context escape_node(struct escaper *e, struct html_context c,
 static struct html_context escape_list(struct escaper *e, struct html_context c,
                                        const struct node *list, struct node **ret)
 {
-    struct node *copy = arena_new(e->mem, struct node);
-    *copy = *list;
+    struct node *copy = arena_copy(e->mem, list, 1);
     copy->list.first = copy->list.last = NULL;
     if (e->depth_left == 0)
         return html_error_at(e->mem, list, list->line, "templates nest too deeply");
@@ -330,14 +284,8 @@ static struct html_context escape_list(struct escaper *e, struct html_context c,
             break;
         }
         e->steps_left -= (uint32_t)cost;
-        struct node *one = arena_new(e->mem, struct node);
-        *one = *n;
-        one->next = NULL;
-        if (copy->list.last)
-            copy->list.last->next = one;
-        else
-            copy->list.first = one;
-        copy->list.last = one;
+        struct node *one = arena_copy(e->mem, n, 1);
+        node_append(copy, one);
         if (c.state != ST_DEAD)
             c = escape_node(e, c, one);
         if (c.state == ST_DEAD) // nothing after a break or continue can run
@@ -390,7 +338,7 @@ const struct tpl_tree *tpl_escape(const struct tpl_set *set, str name, struct ar
         for (size_t i = 0; i < e.derived.count; i++) {
             struct tpl_tree *tree = &e.derived.items[i]->tree;
             uint64_t hash = tpl_name_hash(tree->name);
-            if (!map_find(ret_escaped, hash, tpl_tree_has_name, &tree->name))
+            if (!map_find(ret_escaped, hash, map_eq_str, &tree->name))
                 map_insert(ret_escaped, hash, tree);
             if (str_eq(tree->name, name))
                 root = tree;
@@ -403,8 +351,7 @@ const struct tpl_tree *tpl_escape(const struct tpl_set *set, str name, struct ar
 
 bool tpl_prepare(struct tpl_set *set, str name, struct err *err)
 {
-    if (!set->options.is_html ||
-        map_find(&set->prepared, tpl_name_hash(name), tpl_tree_has_name, &name))
+    if (!set->options.is_html || map_find(&set->prepared, tpl_name_hash(name), map_eq_str, &name))
         return true;
     return tpl_escape(set, name, &set->mem, &set->prepared, err) != NULL;
 }

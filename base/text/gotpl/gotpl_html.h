@@ -86,6 +86,12 @@ struct html_context html_error_quoting(struct arena *mem, const char *before, st
                                        size_t runes_max);
 // Returns the context at the first byte of an attribute value.
 struct html_context html_begin_value(struct html_context c, enum html_delim delim);
+
+static inline bool html_is_space(char c)
+{
+    return c == ' ' || c == '\t' || c == '\n' || c == '\f' || c == '\r';
+}
+
 bool html_is_comment(enum html_state s);
 bool html_is_in_tag(enum html_state s);
 bool html_is_in_script(enum html_state s);
@@ -102,22 +108,19 @@ enum content_type {
 };
 enum content_type html_attr_type(str name); // the name must be in lower case
 
-// One step of the state machine over static text. Consumes *ret_n bytes of s and returns the new
-// context.
-struct html_context html_transition(struct html_context c, str s, size_t *ret_n, struct arena *mem);
+// Each is one step of the state machine over static text. It consumes *ret_n bytes of s and returns
+// the new context.
 struct html_context html_transition_js(struct html_context c, str s, size_t *ret_n,
                                        struct arena *mem);
 struct html_context html_transition_css(struct html_context c, str s, size_t *ret_n,
                                         struct arena *mem);
 struct html_context html_transition_url(struct html_context c, str s, size_t *ret_n);
-// Like html_transition, but also detects the end of an attribute value or a raw-text element.
+// A step in any state, which also detects the end of an attribute value or a raw-text element.
 struct html_context html_context_after(struct html_context c, str s, size_t *ret_n,
                                        struct arena *mem);
-enum js_place html_js_place_after(str s, enum js_place before);
 void html_css_decode(str s, struct buf *out);
 void html_put_entities_decoded(struct buf *b, str s);
-// Returns the end of the tag name at `from`, or `from` if there is none.
-size_t html_tag_name_end(str s, size_t from, enum html_element *ret);
+size_t html_last_angle(str s, size_t from, size_t to); // the last '<' in [from, to), or `to`
 void html_strip_tags(struct buf *b, str s, struct arena *mem); // `mem` is scratch space
 
 // Adds the escapers for context c to an action, which must be a copy. Returns the context after it.

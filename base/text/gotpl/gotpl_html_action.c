@@ -80,11 +80,9 @@ static void append_command(struct node *pipe, struct node *command)
 static void split_predefined(struct arena *mem, struct node *pipe)
 {
     const struct node *command = pipe->pipe.commands[0];
-    struct node *joined = arena_new(mem, struct node);
-    *joined = *command;
-    size_t bytes = command->command.arg_count * sizeof(struct node *);
-    joined->command.args = arena_alloc(mem, bytes);
-    memcpy(joined->command.args, command->command.args, bytes);
+    struct node *joined = arena_copy(mem, command, 1);
+    joined->command.args = arena_copy_bytes(mem, command->command.args, command->command.arg_count,
+                                            sizeof(struct node *));
     joined->command.args[0] = ident_node(mem, &HTML_ESCAPERS[ESC_JOIN], command->command.args[0]);
     pipe->pipe.commands[0] = joined;
     pipe->pipe.commands[1] = command_new(mem, command->command.args[0]->ident.func, pipe);
@@ -96,8 +94,7 @@ static struct node *escaped_pipe(struct arena *mem, const struct node *pipe,
                                  const struct tpl_func **escapers, size_t count)
 {
     uint32_t room = pipe->pipe.command_count + 2 + ACTION_ESCAPERS_MAX;
-    struct node *copy = arena_new(mem, struct node);
-    *copy = *pipe;
+    struct node *copy = arena_copy(mem, pipe, 1);
     copy->pipe.commands = arena_alloc(mem, room * sizeof(struct node *));
     memcpy(copy->pipe.commands, pipe->pipe.commands,
            pipe->pipe.command_count * sizeof(struct node *));

@@ -94,7 +94,7 @@ void html_context_mangle(struct buf *b, const struct html_context *c, str name)
         buf_printf(b, "_%s", ELEMENTS[c->element]);
 }
 
-static enum html_state value_state(enum html_attr attr)
+struct html_context html_begin_value(struct html_context c, enum html_delim delim)
 {
     static const enum html_state START[] = {
         [ATTR_NONE] = ST_ATTR,
@@ -105,7 +105,9 @@ static enum html_state value_state(enum html_attr attr)
         [ATTR_SRCSET] = ST_SRCSET,
         [ATTR_META_CONTENT] = ST_META_CONTENT,
     };
-    return START[attr];
+    c.state = START[c.attr];
+    c.delim = delim;
+    return c;
 }
 
 struct html_context html_nudge(struct html_context c)
@@ -113,20 +115,12 @@ struct html_context html_nudge(struct html_context c)
     if (c.state == ST_TAG) {
         c.state = ST_ATTR_NAME;
     } else if (c.state == ST_BEFORE_VALUE) {
-        c.state = value_state(c.attr);
-        c.delim = DELIM_SPACE_OR_TAG_END;
+        c = html_begin_value(c, DELIM_SPACE_OR_TAG_END);
         c.attr = ATTR_NONE;
     } else if (c.state == ST_AFTER_NAME) {
         c.state = ST_ATTR_NAME;
         c.attr = ATTR_NONE;
     }
-    return c;
-}
-
-struct html_context html_begin_value(struct html_context c, enum html_delim delim)
-{
-    c.state = value_state(c.attr);
-    c.delim = delim;
     return c;
 }
 
@@ -165,27 +159,14 @@ bool html_is_in_script(enum html_state s)
 
 // ---- attributes -------------------------------------------------------------------------------
 
-static bool is_one_of(str name, const char *const *list)
-{
-    for (; *list; list++) {
-        if (str_eq(name, str_c(*list)))
-            return true;
-    }
-    return false;
-}
-
 enum content_type html_attr_type(str name)
 {
-    static const char *const URLS[] = {"action",   "archive",  "background", "cite",    "classid",
-                                       "codebase", "data",     "formaction", "href",    "icon",
-                                       "longdesc", "manifest", "poster",     "profile", "src",
-                                       "usemap",   "xmlns",    NULL};
-    static const char *const UNSAFE[] = {
-        "accept-charset", "async",          "challenge",  "charset", "content",
-        "crossorigin",    "defer",          "enctype",    "form",    "formenctype",
-        "formmethod",     "formnovalidate", "http-equiv", "keytype", "language",
-        "method",         "novalidate",     "pattern",    "rel",     "sandbox",
-        "type",           "value",          NULL};
+    static const char URLS[] = "action archive background cite classid codebase data formaction "
+                               "href icon longdesc manifest poster profile src usemap xmlns";
+    static const char UNSAFE[] =
+        "accept-charset async challenge charset content crossorigin defer enctype form formenctype "
+        "formmethod formnovalidate http-equiv keytype language method novalidate pattern rel "
+        "sandbox type value";
     str prefix, rest;
     if (str_starts(name, S("data-"))) {
         name = str_skip(name, 5);
@@ -194,9 +175,9 @@ enum content_type html_attr_type(str name)
             return CONTENT_URL;
         name = rest;
     }
-    if (is_one_of(name, URLS))
+    if (str_is_one_of(name, URLS))
         return CONTENT_URL;
-    if (is_one_of(name, UNSAFE))
+    if (str_is_one_of(name, UNSAFE))
         return CONTENT_UNSAFE;
     if (str_eq(name, S("style")))
         return CONTENT_CSS;
@@ -215,30 +196,15 @@ enum content_type html_attr_type(str name)
 
 bool html_script_type_is_js(str type)
 {
-    static const char *const TYPES[] = {"application/ecmascript",
-                                        "application/javascript",
-                                        "application/json",
-                                        "application/ld+json",
-                                        "application/x-ecmascript",
-                                        "application/x-javascript",
-                                        "module",
-                                        "text/ecmascript",
-                                        "text/javascript",
-                                        "text/javascript1.0",
-                                        "text/javascript1.1",
-                                        "text/javascript1.2",
-                                        "text/javascript1.3",
-                                        "text/javascript1.4",
-                                        "text/javascript1.5",
-                                        "text/jscript",
-                                        "text/livescript",
-                                        "text/x-ecmascript",
-                                        "text/x-javascript",
-                                        "",
-                                        NULL};
+    static const char TYPES[] =
+        "application/ecmascript application/javascript application/json application/ld+json "
+        "application/x-ecmascript application/x-javascript module text/ecmascript text/javascript "
+        "text/javascript1.0 text/javascript1.1 text/javascript1.2 text/javascript1.3 "
+        "text/javascript1.4 text/javascript1.5 text/jscript text/livescript text/x-ecmascript "
+        "text/x-javascript";
     str before, after;
     str_cut(type, ';', &before, &after);
     defer(buf_done) struct buf lower = {0};
     buf_put_lower(&lower, str_trim(before));
-    return is_one_of(buf_str(&lower), TYPES);
+    return lower.n == 0 || str_is_one_of(buf_str(&lower), TYPES);
 }

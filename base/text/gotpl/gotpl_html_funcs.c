@@ -3,8 +3,8 @@
 #include <math.h>
 
 #include "base/core/utf8.h"
+#include "base/text/encode.h"
 #include "base/text/gotpl/gotpl_html.h"
-#include "base/text/unicode.h"
 
 #define FAILSAFE S("ZgotmplZ") // replaces a value that cannot be made safe
 
@@ -193,24 +193,19 @@ static bool esc_url_normalize(TPL_ARGS)
     return tpl_return(&text, ret, err);
 }
 
-static bool is_html_space(char c)
-{
-    return c == ' ' || c == '\t' || c == '\n' || c == '\f' || c == '\r';
-}
-
 // Writes one candidate of a srcset: white space, a URL and a size.
 static void put_srcset_part(struct buf *b, str s)
 {
     size_t start = 0;
-    while (start < s.n && is_html_space(s.p[start]))
+    while (start < s.n && html_is_space(s.p[start]))
         start++;
     size_t end = start;
-    while (end < s.n && !is_html_space(s.p[end]))
+    while (end < s.n && !html_is_space(s.p[end]))
         end++;
     str url = str_slice(s, start, end);
     bool is_good = is_safe_url(url);
     for (size_t i = end; i < s.n && is_good; i++)
-        is_good = is_html_space(s.p[i]) || char_is_alnum(s.p[i]);
+        is_good = html_is_space(s.p[i]) || char_is_alnum(s.p[i]);
     if (!is_good) {
         buf_put(b, S("#ZgotmplZ"));
         return;
@@ -230,12 +225,8 @@ static bool esc_srcset(TPL_ARGS)
     if (mark == &TPL_URL) {
         struct buf url = TPL_RESULT(call);
         put_url(&url, s, true);
-        for (size_t i = 0; i < url.n; i++) {
-            if (url.p[i] == ',')
-                buf_put(&text, S("%2c"));
-            else
-                buf_put_c(&text, url.p[i]);
-        }
+        static const struct substitutes COMMA = {{[','] = "%2c"}};
+        buf_put_substituted(&text, buf_str(&url), &COMMA);
         return tpl_return(&text, ret, err);
     }
     for (;;) {
@@ -251,34 +242,18 @@ static bool esc_srcset(TPL_ARGS)
 
 // ---- JavaScript -------------------------------------------------------------------------------
 
-static void put_js_control(struct buf *b, uint32_t c)
-{
-    switch (c) {
-    case '\t':
-        buf_put(b, S("\\t"));
-        break;
-    case '\n':
-        buf_put(b, S("\\n"));
-        break;
-    case '\f':
-        buf_put(b, S("\\f"));
-        break;
-    case '\r':
-        buf_put(b, S("\\r"));
-        break;
-    default:
-        buf_printf(b, "\\u%04x", c);
-    }
-}
-
 // Escapes the characters in `as_unicode` as \u00xx, and those in `with_backslash` with a backslash.
 static void put_js(struct buf *b, str s, const char *as_unicode, const char *with_backslash)
 {
     for (size_t width; s.n; s = str_skip(s, width)) {
         uint32_t c = utf8_decode(s, &width);
-        if (c < ' ') {
-            put_js_control(b, c);
-        } else if (c == 0x2028 || c == 0x2029 || (c < 0x80 && strchr(as_unicode, (int)c))) {
+        if (c == '\t' || c == '\n' || c == '\f' || c == '\r') {
+            buf_put(b, c == '\t'   ? S("\\t")
+                       : c == '\n' ? S("\\n")
+                       : c == '\f' ? S("\\f")
+                                   : S("\\r"));
+        } else if (c < ' ' || c == 0x2028 || c == 0x2029 ||
+                   (c < 0x80 && strchr(as_unicode, (int)c))) {
             buf_printf(b, "\\u%04x", c);
         } else {
             if (c < 0x80 && strchr(with_backslash, (int)c))
@@ -403,7 +378,7 @@ static bool esc_css(TPL_ARGS)
         }
         buf_printf(&text, "\\%x", (uint8_t)c);
         // A space ends the escape.
-        if (i + 1 == s.n || char_is_hex(str_at(s, i + 1)) || is_html_space(s.p[i + 1]))
+        if (i + 1 == s.n || char_is_hex(str_at(s, i + 1)) || html_is_space(s.p[i + 1]))
             buf_put_c(&text, ' ');
     }
     return tpl_return(&text, ret, err);

@@ -2,7 +2,6 @@
 // The state machine over scripts and styles.
 #include "base/core/utf8.h"
 #include "base/text/gotpl/gotpl_html.h"
-#include "base/text/unicode.h"
 
 static bool is_identifier(char c)
 {
@@ -14,7 +13,7 @@ static bool is_identifier(char c)
 static str trim_js_space(str s)
 {
     for (;;) {
-        if (s.n && strchr("\t\n\f\r ", s.p[s.n - 1]) && s.p[s.n - 1])
+        if (s.n && html_is_space(s.p[s.n - 1]))
             s.n--;
         else if (str_ends(s, S("\u2028")) || str_ends(s, S("\u2029")))
             s.n -= 3;
@@ -23,19 +22,7 @@ static str trim_js_space(str s)
     }
 }
 
-static bool precedes_regexp(str word)
-{
-    static const char *const WORDS[] = {"break", "case",    "continue", "delete",     "do",
-                                        "else",  "finally", "in",       "instanceof", "return",
-                                        "throw", "try",     "typeof",   "void",       "yield"};
-    for (size_t i = 0; i < ARRAY_LEN(WORDS); i++) {
-        if (str_eq(word, str_c(WORDS[i])))
-            return true;
-    }
-    return false;
-}
-
-enum js_place html_js_place_after(str s, enum js_place before)
+static enum js_place html_js_place_after(str s, enum js_place before)
 {
     s = trim_js_space(s);
     if (s.n == 0)
@@ -56,13 +43,16 @@ enum js_place html_js_place_after(str s, enum js_place before)
         from--;
     str in_front = trim_js_space(str_slice(s, 0, from));
     bool is_member = in_front.n && in_front.p[in_front.n - 1] == '.';
-    return precedes_regexp(str_skip(s, from)) && !is_member ? JS_REGEXP : JS_DIV_OP;
+    bool is_keyword =
+        str_is_one_of(str_skip(s, from), "break case continue delete do else finally in instanceof "
+                                         "return throw try typeof void yield");
+    return is_keyword && !is_member ? JS_REGEXP : JS_DIV_OP;
 }
 
 static struct html_context js_slash(struct html_context c, str s, size_t i, size_t *ret_n,
                                     struct arena *mem)
 {
-    char next = (char)(i + 1 < s.n ? s.p[i + 1] : '\0');
+    char next = str_at(s, i + 1);
     *ret_n = i + 1;
     if (next == '/' || next == '*') {
         c.state = next == '/' ? ST_JS_LINE_CMT : ST_JS_BLOCK_CMT;
@@ -292,7 +282,7 @@ static struct html_context css_code(struct html_context c, str s, size_t *ret_n)
 {
     *ret_n = s.n;
     for (size_t i = 0; (i = str_find_any(s, i, "(\"'/")) != STR_NONE; i++) {
-        char next = (char)(i + 1 < s.n ? s.p[i + 1] : '\0');
+        char next = str_at(s, i + 1);
         if (s.p[i] == '"' || s.p[i] == '\'') {
             c.state = s.p[i] == '"' ? ST_CSS_DQ : ST_CSS_SQ;
             *ret_n = i + 1;

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The state machine over static HTML text. Scripts and styles are in gotpl_html_js.c.
 #include "base/core/utf8.h"
+#include "base/text/encode.h"
 #include "base/text/gotpl/gotpl_html.h"
-#include "base/text/unicode.h"
 
 #define SPACES " \t\n\f\r"
 
-static bool is_space(char c)
-{
-    return c == ' ' || c == '\t' || c == '\n' || c == '\f' || c == '\r';
-}
-
 static size_t skip_space(str s, size_t i)
 {
-    while (i < s.n && is_space(s.p[i]))
+    while (i < s.n && html_is_space(s.p[i]))
         i++;
     return i;
 }
@@ -21,21 +16,14 @@ static size_t skip_space(str s, size_t i)
 struct html_context html_error_quoting(struct arena *mem, const char *before, str shown,
                                        size_t runes_max)
 {
-    size_t n = 0;
-    for (size_t width; runes_max && n < shown.n; runes_max--, n += width)
-        utf8_decode(str_skip(shown, n), &width);
-    defer(buf_done) struct buf quoted = {0};
-    buf_put_quoted(&quoted, str_slice(shown, 0, n));
-    return html_error_at(mem, NULL, 0, "%s%.*s", before, STR(buf_str(&quoted)));
+    str quoted = tpl_quoted(mem, utf8_head(shown, runes_max));
+    return html_error_at(mem, NULL, 0, "%s%.*s", before, STR(quoted));
 }
 
 static struct html_context fail_char(struct arena *mem, char c, const char *where, str shown,
                                      size_t runes_max)
 {
-    defer(buf_done) struct buf before = {0};
-    buf_put_quoted(&before, str_from(&c, 1));
-    buf_printf(&before, " in %s: ", where);
-    buf_put_c(&before, '\0');
+    str before = arena_printf(mem, "%.*s in %s: ", STR(tpl_quoted(mem, str_from(&c, 1))), where);
     return html_error_quoting(mem, before.p, shown, runes_max);
 }
 
@@ -47,7 +35,8 @@ static const char *const ELEMENT_NAMES[] = {[EL_SCRIPT] = "script",
                                             [EL_TITLE] = "title",
                                             [EL_META] = "meta"};
 
-size_t html_tag_name_end(str s, size_t from, enum html_element *ret)
+// Returns the end of the tag name at `from`, or `from` if there is none.
+static size_t html_tag_name_end(str s, size_t from, enum html_element *ret)
 {
     *ret = EL_NONE;
     if (from >= s.n || !char_is_letter(s.p[from]))
@@ -100,7 +89,7 @@ static size_t attr_name_end(str s, size_t from, struct arena *mem, struct html_c
 {
     for (size_t i = from; i < s.n; i++) {
         char c = s.p[i];
-        if (is_space(c) || c == '=' || c == '>')
+        if (html_is_space(c) || c == '=' || c == '>')
             return i;
         if (c == '\'' || c == '"' || c == '<') {
             *ret_error = fail_char(mem, c, "attribute name", s, 32);
@@ -277,7 +266,8 @@ static struct html_context html_comment(struct html_context c, str s, size_t *re
     return i == STR_NONE ? c : (struct html_context){.state = ST_TEXT};
 }
 
-struct html_context html_transition(struct html_context c, str s, size_t *ret_n, struct arena *mem)
+static struct html_context html_transition(struct html_context c, str s, size_t *ret_n,
+                                           struct arena *mem)
 {
     *ret_n = s.n;
     switch (c.state) {
@@ -357,12 +347,11 @@ struct html_context html_context_after(struct html_context c, str s, size_t *ret
             return fail_char(mem, s.p[bad], "unquoted attr", str_slice(s, 0, end), s.n);
     }
     if (end == s.n) { // the value continues: scan it with its entities decoded
-        struct buf decoded = {0};
+        defer(buf_done) struct buf decoded = {0};
         html_put_entities_decoded(&decoded, s);
         str value = buf_str(&decoded);
         for (size_t n; value.n; value = str_skip(value, n))
             c = html_transition(c, value, &n, mem);
-        buf_done(&decoded);
         return c;
     }
     enum html_element element = c.element;
@@ -396,19 +385,8 @@ static size_t entity_at(str s, uint32_t *ret)
     if (semicolon == STR_NONE || semicolon < 2)
         return 0;
     str name = str_slice(s, 1, semicolon);
-    if (name.p[0] == '#') {
-        bool is_hex = name.n > 1 && (name.p[1] | 0x20) == 'x';
-        str digits = str_skip(name, is_hex ? 2 : 1);
-        uint32_t value = 0;
-        for (size_t i = 0; i < digits.n; i++) {
-            uint32_t digit = (uint32_t)char_hex(digits.p[i]);
-            if (digit >= (is_hex ? 16 : 10))
-                return 0;
-            value = MIN(value * (is_hex ? 16 : 10) + digit, 0x110000u);
-        }
-        *ret = value;
-        return digits.n ? semicolon + 1 : 0;
-    }
+    if (name.p[0] == '#')
+        return entity_decode(name, ret) ? semicolon + 1 : 0;
     for (size_t i = 0; i < ARRAY_LEN(ENTITIES); i++) {
         if (str_eq(name, str_c(ENTITIES[i].name))) {
             *ret = (uint8_t)ENTITIES[i].value;
@@ -433,13 +411,10 @@ void html_put_entities_decoded(struct buf *b, str s)
 
 // ---- HTML as plain text -----------------------------------------------------------------------
 
-static size_t last_angle(str s, size_t from, size_t to)
+size_t html_last_angle(str s, size_t from, size_t to)
 {
-    for (size_t i = to; i-- > from;) {
-        if (s.p[i] == '<')
-            return i;
-    }
-    return to;
+    size_t at = str_find_last(str_slice(s, from, to), '<');
+    return at == STR_NONE ? to : from + at;
 }
 
 void html_strip_tags(struct buf *b, str s, struct arena *mem)
@@ -466,7 +441,7 @@ void html_strip_tags(struct buf *b, str s, struct arena *mem)
             after = c; // still inside the element
         if (c.state == ST_TEXT || c.state == ST_RCDATA)
             buf_put(&kept,
-                    str_slice(s, i, after.state != c.state ? last_angle(s, i, i + n) : i + n));
+                    str_slice(s, i, after.state != c.state ? html_last_angle(s, i, i + n) : i + n));
         else
             is_all_text = false;
         c = after;

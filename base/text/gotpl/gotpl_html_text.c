@@ -4,11 +4,8 @@
 
 static bool has_line_end(str s)
 {
-    for (size_t i = 0; i < s.n; i++) {
-        if (s.p[i] == '\n' || s.p[i] == '\r')
-            return true;
-    }
-    return str_contains(s, S("\u2028")) || str_contains(s, S("\u2029"));
+    return str_find_any(s, 0, "\n\r") != STR_NONE || str_contains(s, S("\u2028")) ||
+           str_contains(s, S("\u2029"));
 }
 
 // Returns true for "<script", "</script" or "<!--" at i. Inside a script, that '<' must be escaped.
@@ -60,14 +57,7 @@ static void rewrite_piece(struct rewriter *r, const struct html_context *c,
     str s = r->text;
     bool is_comment = html_is_comment(c->state) && c->delim == DELIM_NONE;
     if (c->state == ST_TEXT || c->state == ST_RCDATA) {
-        size_t end = to;
-        for (size_t i = to; c1->state != c->state && i-- > from;) {
-            if (s.p[i] == '<') {
-                end = i;
-                break;
-            }
-        }
-        escape_angles(r, from, end);
+        escape_angles(r, from, c1->state == c->state ? to : html_last_angle(s, from, to));
     } else if (is_comment) {
         if (c->state == ST_JS_BLOCK_CMT)
             buf_put_c(&r->out, has_line_end(str_slice(s, r->written, to)) ? '\n' : ' ');

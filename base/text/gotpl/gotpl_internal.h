@@ -31,7 +31,8 @@ bool tpl_parse_after(struct tpl_set *set, str name, str text, bool has_head, str
 const struct tpl_func *tpl_func_find(const struct tpl_set *set, str name);
 void tpl_set_put(struct tpl_set *set, struct tpl_tree *tree);
 uint64_t tpl_name_hash(str name);
-bool tpl_tree_has_name(const void *tree, const void *name);
+
+void node_append(struct node *list, struct node *n);
 
 // Writes a node in source form, for error messages.
 void node_put(struct buf *b, const struct node *n);
@@ -113,6 +114,7 @@ str tpl_joined(struct arena *mem, const struct tpl_value *args, size_t count);
 
 // ---- execution -------------------------------------------------------------------------------
 
+str tpl_quoted(struct arena *mem, str s);                        // for an error text
 str tpl_type_name(struct arena *mem, const struct tpl_value *v); // tpl_put_type_name's text
 bool tpl_assignable(const struct tpl_value *v, const struct tpl_type *type);
 struct tpl_value tpl_unwrapped(struct tpl_value v); // clears is_slot

@@ -12,10 +12,6 @@ static bool put_json(struct buf *b, const struct tpl_value *v, int depth, struct
 
 static bool put_list(struct buf *b, const struct tpl_value *v, int depth, struct err *err)
 {
-    if (v->is_nil) {
-        buf_put(b, S("null"));
-        return true;
-    }
     if (v->type == &TPL_BYTES) {
         buf_put_c(b, '"');
         buf_put_base64(b, str_from((const char *)v->obj + v->first, v->count));
@@ -37,10 +33,6 @@ static bool put_list(struct buf *b, const struct tpl_value *v, int depth, struct
 
 static bool put_map(struct buf *b, const struct tpl_value *v, int depth, struct err *err)
 {
-    if (v->is_nil) {
-        buf_put(b, S("null"));
-        return true;
-    }
     buf_put_c(b, '{');
     for (size_t i = 0; i < v->count && !b->is_full; i++) {
         struct tpl_pair pair;
@@ -90,10 +82,6 @@ static bool put_fields(struct buf *b, const struct tpl_type *type, const void *o
 
 static bool put_struct(struct buf *b, const struct tpl_value *v, int depth, struct err *err)
 {
-    if (v->is_nil) {
-        buf_put(b, S("null"));
-        return true;
-    }
     bool is_first = true;
     buf_put_c(b, '{');
     bool is_good = put_fields(b, v->type, v->obj, &is_first, depth, err);
@@ -117,12 +105,13 @@ static bool put_json(struct buf *b, const struct tpl_value *v, int depth, struct
 {
     if (depth > JSON_DEPTH_MAX)
         return err_set(err, ERR_LIMIT, "json: value is nested too deeply");
-    if (v->type && v->type->put_json && !v->is_nil)
-        return v->type->put_json(v, b, err);
-    switch (tpl_kind_of(v)) {
-    case TPL_KIND_NONE:
+    if (!v->type || v->is_nil) {
         buf_put(b, S("null"));
         return true;
+    }
+    if (v->type->put_json)
+        return v->type->put_json(v, b, err);
+    switch (tpl_kind_of(v)) {
     case TPL_KIND_BOOL:
         buf_put(b, v->b ? S("true") : S("false"));
         return true;
@@ -143,13 +132,13 @@ static bool put_json(struct buf *b, const struct tpl_value *v, int depth, struct
         return put_map(b, v, depth, err);
     case TPL_KIND_STRUCT:
         return put_struct(b, v, depth, err);
+    case TPL_KIND_NONE:
     case TPL_KIND_COMPLEX:
     case TPL_KIND_ANY:
     case TPL_KIND_RAW:
         break;
     }
-    str name = v->type ? v->type->name : S("nil");
-    return err_set(err, ERR_INVALID, "json: unsupported type: %.*s", STR(name));
+    return err_set(err, ERR_INVALID, "json: unsupported type: %.*s", STR(v->type->name));
 }
 
 bool tpl_put_json(struct buf *b, const struct tpl_value *v, struct err *err)

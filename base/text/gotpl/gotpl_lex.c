@@ -81,8 +81,6 @@ static struct token fail(struct lexer *l, str message)
 // Fails with a message that names a rune, such as "U+002B '+'". Only a printable rune is quoted.
 static struct token fail_rune(struct lexer *l, const char *what, uint32_t c)
 {
-    if (c == END_OF_INPUT)
-        c = 0xFFFFFFFF; // Go's rune -1
     defer(buf_done) struct buf text = {0};
     buf_printf(&text, "%s U+%04X", what, c);
     if (c <= 0x10ffff && rune_is_print(c)) {
@@ -238,15 +236,12 @@ static struct token lex_quoted(struct lexer *l, char quote, enum token_kind kind
 {
     for (;;) {
         uint32_t c = advance(l);
-        if (c == '\\') {
+        bool is_escaped = c == '\\';
+        if (is_escaped)
             c = advance(l);
-            if (c != END_OF_INPUT && c != '\n')
-                continue;
-            return fail(l, message);
-        }
         if (c == END_OF_INPUT || c == '\n')
             return fail(l, message);
-        if (c == (uint32_t)quote)
+        if (c == (uint32_t)quote && !is_escaped)
             return emit(l, kind);
     }
 }
@@ -300,10 +295,8 @@ static bool scan_number(struct lexer *l)
 
 static struct token fail_number(struct lexer *l)
 {
-    defer(buf_done) struct buf text = {0};
-    buf_put(&text, S("bad number syntax: "));
-    buf_put_quoted(&text, str_slice(l->input, l->start, l->pos));
-    return fail(l, arena_str(l->mem, buf_str(&text)));
+    str quoted = tpl_quoted(l->mem, str_slice(l->input, l->start, l->pos));
+    return fail(l, arena_printf(l->mem, "bad number syntax: %.*s", STR(quoted)));
 }
 
 static struct token lex_number(struct lexer *l)

@@ -109,11 +109,6 @@ static bool parse_complex(str s, struct number *ret, struct buf *ret_why)
     return number_from_complex(ret, re, im);
 }
 
-static bool has_any(str s, const char *set)
-{
-    return str_find_any(s, 0, set) != STR_NONE;
-}
-
 bool number_parse(enum token_kind kind, str s, struct number *ret, struct buf *ret_why)
 {
     *ret = (struct number){0};
@@ -141,7 +136,7 @@ bool number_parse(enum token_kind kind, str s, struct number *ret, struct buf *r
     }
     if (!gofmt_parse_f64(s, &f, NULL))
         return why(ret_why, "illegal number syntax: ", s);
-    if (!has_any(s, ".eEpP")) // it looks like an integer, but is too large for one
+    if (str_find_any(s, 0, ".eEpP") == STR_NONE) // it looks like an integer, but is too large
         return why(ret_why, "integer overflow: ", s);
     number_from_float(ret, f);
     return true;

@@ -8,19 +8,10 @@
 
 // ---- definitions ------------------------------------------------------------------------------
 
-static bool is_white(str s)
-{
-    for (size_t width; s.n; s = str_skip(s, width)) {
-        if (!rune_is_space(utf8_decode(s, &width)))
-            return false;
-    }
-    return true;
-}
-
 static bool is_empty_list(const struct node *list)
 {
     for (const struct node *n = list->list.first; n; n = n->next) {
-        if (n->kind != NODE_TEXT || !is_white(n->text))
+        if (n->kind != NODE_TEXT || str_trim_unicode(n->text).n > 0)
             return false;
     }
     return true;
@@ -37,8 +28,8 @@ static bool add_tree(struct parser *p, str name, struct node *root)
         if (p->trees.items[i].is_empty)
             p->trees.items[i] = tree;
         else if (!tree.is_empty)
-            return parser_fail_quoted(p, "template: multiple definition of template ", name, "") !=
-                   NULL;
+            return parser_fail(p, "template: multiple definition of template %.*s",
+                               STR(tpl_quoted(p->mem, name))) != NULL;
         return true;
     }
     vec_push(&p->trees, tree);
@@ -59,7 +50,7 @@ static bool parse_body(struct parser *p, str name, const char *context)
     p->vars = (typeof(outer)){0};
     uint32_t range_depth = p->range_depth;
     p->range_depth = 0;
-    parser_declare(p, S("$"));
+    vec_push(&p->vars, S("$"));
 
     struct node *end = NULL;
     struct node *root = parse_list(p, &end);
@@ -70,7 +61,7 @@ static bool parse_body(struct parser *p, str name, const char *context)
     }
     is_good = is_good && add_tree(p, name, root);
 
-    mem_free(p->vars.items);
+    vec_done(&p->vars);
     p->vars = outer;
     p->range_depth = range_depth;
     return is_good;
@@ -101,8 +92,9 @@ static bool parse_define(struct parser *p)
 
 // ---- actions ----------------------------------------------------------------------------------
 
-static void list_add(struct node *list, struct node *n)
+void node_append(struct node *list, struct node *n)
 {
+    n->next = NULL;
     if (list->list.last)
         list->list.last->next = n;
     else
@@ -131,7 +123,7 @@ static struct node *parse_otherwise(struct parser *p, enum node_kind kind, struc
         }
         if (!inner)
             return NULL;
-        list_add(list, inner);
+        node_append(list, inner);
         return list;
     }
     struct node *end = NULL;
@@ -267,7 +259,7 @@ static struct node *parse_list(struct parser *p, struct node **ret_end)
             *ret_end = n;
             return list;
         }
-        list_add(list, n);
+        node_append(list, n);
     }
     return parser_fail(p, "unexpected EOF");
 }
@@ -291,7 +283,7 @@ static bool parse_top(struct parser *p, str name)
             return false;
         if (n->kind == NODE_END || n->kind == NODE_ELSE)
             return parser_fail(p, "unexpected %s", end_text(n)) != NULL;
-        list_add(root, n);
+        node_append(root, n);
     }
     return add_tree(p, name, root);
 }
@@ -309,10 +301,7 @@ static const struct node *head_in_use(struct parser *p)
         str variable = n->branch.pipe->pipe.decls[0]->chain.names[0];
         if (!str_contains(p->source->text, variable))
             continue;
-        struct node *copy = arena_new(p->mem, struct node);
-        *copy = *n;
-        copy->next = NULL;
-        list_add(list, copy);
+        node_append(list, arena_copy(p->mem, n, 1));
     }
     return list;
 }
@@ -328,8 +317,7 @@ static void publish(struct parser *p, str name)
         bool is_known = is_text_itself ? tpl_find_own(p->set, name) : tpl_find(p->set, tree->name);
         if (tree->is_empty && is_known)
             continue;
-        struct tpl_tree *kept = arena_new(p->mem, struct tpl_tree);
-        *kept = *tree;
+        struct tpl_tree *kept = arena_copy(p->mem, tree, 1);
         if (tree->root == p->root && p->head)
             kept->head = head_in_use(p);
         tpl_set_put(p->set, kept);
@@ -342,7 +330,7 @@ static void use_head(struct parser *p, const struct tpl_head *head, struct tpl_s
     p->head = head;
     source->column = head->bytes;
     for (size_t i = 0; i < head->name_count; i++)
-        parser_declare(p, head->names[i]);
+        vec_push(&p->vars, head->names[i]);
 }
 
 bool tpl_parse_after(struct tpl_set *set, str name, str text, bool has_head, struct err *err)
@@ -356,7 +344,7 @@ bool tpl_parse_after(struct tpl_set *set, str name, str text, bool has_head, str
         (struct tpl_source){.name = arena_str(&set->mem, name), .text = arena_str(&set->mem, text)};
     struct parser p = {.set = set, .mem = &set->mem, .source = source, .err = err};
     lexer_init(&p.lexer, source->text, &set->mem);
-    parser_declare(&p, S("$"));
+    vec_push(&p.vars, S("$"));
     if (has_head && set->head)
         use_head(&p, set->head, source);
     bool is_good = parse_top(&p, source->name);
@@ -381,14 +369,13 @@ bool tpl_set_head(struct tpl_set *set, str text, struct err *err)
     *source = (struct tpl_source){.text = arena_str(&set->mem, text)};
     struct parser p = {.set = set, .mem = &set->mem, .source = source, .err = err};
     lexer_init(&p.lexer, source->text, &set->mem);
-    parser_declare(&p, S("$"));
+    vec_push(&p.vars, S("$"));
     bool is_good = parse_top(&p, source->name);
     if (is_good) {
         head->root = p.root;
         head->bytes = (uint32_t)text.n;
         head->name_count = p.vars.count;
-        head->names = arena_array(&set->mem, str, p.vars.count);
-        memcpy(head->names, p.vars.items, p.vars.count * sizeof(str));
+        head->names = arena_copy(&set->mem, p.vars.items, p.vars.count);
         set->head = head;
     }
     vec_done(&p.vars);

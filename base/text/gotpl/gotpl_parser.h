@@ -35,11 +35,9 @@ void parser_backup3(struct parser *p, struct token t2, struct token t1);
 
 // These set p->err to "template: name:line: …" and return NULL.
 void *parser_fail(struct parser *p, const char *fmt, ...) PRINTF(2, 3);
-void *parser_fail_quoted(struct parser *p, const char *before, str name, const char *after);
 void *parser_unexpected(struct parser *p, struct token t, const char *context);
 
 struct node *parser_node(struct parser *p, enum node_kind kind, struct token at);
-void parser_declare(struct parser *p, str name);
 bool parser_unquote(struct parser *p, str literal, str *ret);
 
 // Parses `[declarations] command | command …`, up to and including the token `end`.

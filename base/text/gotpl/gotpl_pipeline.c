@@ -73,24 +73,14 @@ void *parser_fail(struct parser *p, const char *fmt, ...)
     return NULL;
 }
 
-void *parser_fail_quoted(struct parser *p, const char *before, str name, const char *after)
-{
-    defer(buf_done) struct buf quoted = {0};
-    buf_put_quoted(&quoted, name);
-    return parser_fail(p, "%s%.*s%s", before, STR(buf_str(&quoted)), after);
-}
-
 static void put_token(struct buf *b, struct token t)
 {
-    size_t shown = 0;
     if (t.kind == TOK_EOF) {
         buf_put(b, S("EOF"));
     } else if (t.kind > TOK_KEYWORD) {
         buf_printf(b, "<%.*s>", STR(t.text));
     } else if (t.text.n > 10) {
-        for (size_t i = 0, width; i < 10; i++, shown += width)
-            utf8_decode(str_skip(t.text, shown), &width);
-        buf_put_quoted(b, str_slice(t.text, 0, shown));
+        buf_put_quoted(b, utf8_head(t.text, 10));
         buf_put(b, S("..."));
     } else {
         buf_put_quoted(b, t.text);
@@ -121,47 +111,27 @@ struct node *parser_node(struct parser *p, enum node_kind kind, struct token at)
     return n;
 }
 
-// ---- variables --------------------------------------------------------------------------------
-
-void parser_declare(struct parser *p, str name)
-{
-    vec_push(&p->vars, name);
-}
-
-static bool parser_is_declared(const struct parser *p, str name)
-{
-    for (size_t i = p->vars.count; i-- > 0;) {
-        if (str_eq(p->vars.items[i], name))
-            return true;
-    }
-    return false;
-}
-
 // ---- operands ---------------------------------------------------------------------------------
 
-static void **grow(struct parser *p, void *items, size_t count) // doubles at counts 0, 2, 4 …
-{
-    if (count == 1 || (count & (count - 1)) != 0)
-        return items;
-    void **more = arena_alloc(p->mem, (count ? 2 * count : 2) * sizeof(void *));
-    if (count)
-        memcpy(more, items, count * sizeof(void *));
-    return more;
-}
-
-static str *grow_names(struct parser *p, str *names, uint32_t count)
+// Makes room for one more item. No capacity is stored: an array is full whenever its count is a
+// power of two.
+static void *grow(struct parser *p, void *items, size_t count, size_t item_bytes)
 {
     if ((count & (count - 1)) != 0)
-        return names;
-    str *more = arena_array(p->mem, str, count ? 2 * count : 1); // most chains have one name
-    if (count)
-        memcpy(more, names, count * sizeof(str));
-    return more;
+        return items;
+    void *more = arena_array_bytes(p->mem, count ? 2 * count : 1, item_bytes);
+    return count ? memcpy(more, items, count * item_bytes) : more;
+}
+
+static void add_node(struct parser *p, struct node ***nodes, uint32_t *count, struct node *n)
+{
+    *nodes = grow(p, *nodes, *count, sizeof(struct node *));
+    (*nodes)[(*count)++] = n;
 }
 
 static void add_name(struct parser *p, struct node *n, str name)
 {
-    n->chain.names = grow_names(p, n->chain.names, n->chain.name_count);
+    n->chain.names = grow(p, n->chain.names, n->chain.name_count, sizeof(str));
     n->chain.names[n->chain.name_count++] = name;
 }
 
@@ -174,14 +144,11 @@ static struct node *variable_new(struct parser *p, struct token t)
 
 bool parser_unquote(struct parser *p, str literal, str *ret)
 {
-    struct buf text = {0};
-    bool is_good = unquote_go(literal, &text);
-    if (is_good)
-        *ret = arena_str(p->mem, buf_str(&text));
-    buf_done(&text);
-    if (!is_good)
-        parser_fail(p, "invalid syntax");
-    return is_good;
+    defer(buf_done) struct buf text = {0};
+    if (!unquote_go(literal, &text))
+        return parser_fail(p, "invalid syntax") != NULL;
+    *ret = arena_str(p->mem, buf_str(&text));
+    return true;
 }
 
 static struct node *parse_number(struct parser *p, struct token t)
@@ -201,7 +168,9 @@ static struct node *parse_identifier(struct parser *p, struct token t)
     struct node *n = parser_node(p, NODE_IDENT, t);
     n->ident.name = t.text;
     n->ident.func = tpl_func_find(p->set, t.text);
-    return n->ident.func ? n : parser_fail_quoted(p, "function ", t.text, " not defined");
+    if (!n->ident.func)
+        return parser_fail(p, "function %.*s not defined", STR(tpl_quoted(p->mem, t.text)));
+    return n;
 }
 
 // Parses one term. Returns NULL on failure, or with *ret_is_none set if no term starts here.
@@ -217,8 +186,8 @@ static struct node *parse_term(struct parser *p, bool *ret_is_none)
     if (t.kind == TOK_NIL)
         return parser_node(p, NODE_NIL, t);
     if (t.kind == TOK_VARIABLE) {
-        if (!parser_is_declared(p, t.text))
-            return parser_fail_quoted(p, "undefined variable ", t.text, "");
+        if (!str_is_among(t.text, p->vars.items, p->vars.count))
+            return parser_fail(p, "undefined variable %.*s", STR(tpl_quoted(p->mem, t.text)));
         return variable_new(p, t);
     }
     if (t.kind == TOK_FIELD) {
@@ -265,7 +234,8 @@ static struct node *parse_operand(struct parser *p, bool *ret_is_none)
             parser_next(p);
         defer(buf_done) struct buf term = {0};
         node_put(&term, n);
-        return parser_fail_quoted(p, "unexpected . after term ", buf_str(&term), "");
+        return parser_fail(p, "unexpected . after term %.*s",
+                           STR(tpl_quoted(p->mem, buf_str(&term))));
     }
     struct node *chain = n;
     if (n->kind != NODE_FIELD && n->kind != NODE_VARIABLE) {
@@ -287,11 +257,8 @@ static struct node *parse_command(struct parser *p)
         struct node *operand = parse_operand(p, &is_none);
         if (!operand && !is_none)
             return NULL;
-        if (operand) {
-            uint32_t count = command->command.arg_count++;
-            command->command.args = (struct node **)grow(p, command->command.args, count);
-            command->command.args[count] = operand;
-        }
+        if (operand)
+            add_node(p, &command->command.args, &command->command.arg_count, operand);
         struct token t = parser_next(p);
         if (t.kind == TOK_SPACE)
             continue;
@@ -308,10 +275,8 @@ static struct node *parse_command(struct parser *p)
 
 static void add_decl(struct parser *p, struct node *pipe, struct token variable)
 {
-    uint32_t count = pipe->pipe.decl_count++;
-    pipe->pipe.decls = (struct node **)grow(p, pipe->pipe.decls, count);
-    pipe->pipe.decls[count] = variable_new(p, variable);
-    parser_declare(p, variable.text);
+    add_node(p, &pipe->pipe.decls, &pipe->pipe.decl_count, variable_new(p, variable));
+    vec_push(&p->vars, variable.text);
 }
 
 // Parses the declarations that may begin a pipeline: "$x :=", "$x =", and in a range also "$i, $x
@@ -386,8 +351,6 @@ struct node *parser_pipeline(struct parser *p, const char *context, enum token_k
         struct node *command = parse_command(p);
         if (!command)
             return NULL;
-        uint32_t count = pipe->pipe.command_count++;
-        pipe->pipe.commands = (struct node **)grow(p, pipe->pipe.commands, count);
-        pipe->pipe.commands[count] = command;
+        add_node(p, &pipe->pipe.commands, &pipe->pipe.command_count, command);
     }
 }

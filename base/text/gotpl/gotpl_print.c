@@ -44,10 +44,8 @@ static bool print_int(struct printer *p, uint64_t u, bool is_signed, uint32_t ve
         }
         return true;
     case 'd':
-        gofmt_int(p->b, &p->f, u, is_signed, 10, 'd');
-        return true;
     case 'b':
-        gofmt_int(p->b, &p->f, u, is_signed, 2, 'b');
+        gofmt_int(p->b, &p->f, u, is_signed, verb == 'd' ? 10 : 2, (char)verb);
         return true;
     case 'o':
     case 'O':
@@ -91,26 +89,15 @@ static bool print_complex(struct printer *p, double re, double im, uint32_t verb
 
 static bool print_str(struct printer *p, str s, uint32_t verb)
 {
-    switch (verb) {
-    case 'v':
-        if (p->f.sharp_v)
-            gofmt_quoted(p->b, &p->f, s);
-        else
-            gofmt_str(p->b, &p->f, s);
-        return true;
-    case 's':
-        gofmt_str(p->b, &p->f, s);
-        return true;
-    case 'x':
-    case 'X':
-        gofmt_hex(p->b, &p->f, s, verb == 'X');
-        return true;
-    case 'q':
+    if (verb == 'q' || (verb == 'v' && p->f.sharp_v))
         gofmt_quoted(p->b, &p->f, s);
-        return true;
-    default:
+    else if (verb == 's' || verb == 'v')
+        gofmt_str(p->b, &p->f, s);
+    else if (verb == 'x' || verb == 'X')
+        gofmt_hex(p->b, &p->f, s, verb == 'X');
+    else
         return false;
-    }
+    return true;
 }
 
 // ---- composites -------------------------------------------------------------------------------

@@ -10,11 +10,6 @@ uint64_t tpl_name_hash(str name)
     return fnv1a64(FNV1A64_INIT, name);
 }
 
-bool tpl_tree_has_name(const void *tree, const void *name)
-{
-    return str_eq(((const struct tpl_tree *)tree)->name, *(const str *)name);
-}
-
 struct tpl_set *tpl_set_new(const struct tpl_options *options)
 {
     struct tpl_set *set = mem_new(struct tpl_set);
@@ -55,7 +50,7 @@ void tpl_set_free(struct tpl_set *set)
 
 static struct tpl_tree *find_own(const struct tpl_set *set, uint64_t hash, str name)
 {
-    return name.n ? map_find(&set->trees, hash, tpl_tree_has_name, &name) : set->unnamed;
+    return name.n ? map_find(&set->trees, hash, map_eq_str, &name) : set->unnamed;
 }
 
 struct tpl_tree *tpl_find_own(const struct tpl_set *set, str name)
@@ -79,7 +74,7 @@ void tpl_set_put(struct tpl_set *set, struct tpl_tree *tree)
         return;
     }
     uint64_t hash = tpl_name_hash(tree->name);
-    map_remove(&set->trees, hash, tpl_tree_has_name, &tree->name);
+    map_remove(&set->trees, hash, map_eq_str, &tree->name);
     map_insert(&set->trees, hash, tree);
 }
 

@@ -87,13 +87,6 @@ static bool time_append_format(TPL_ARGS)
     return true;
 }
 
-static bool time_string(TPL_ARGS)
-{
-    struct buf text = TPL_RESULT(call);
-    buf_put_gotime_string(&text, self_time(call));
-    return tpl_return(&text, ret, err);
-}
-
 static str location_name(const struct gotime *t)
 {
     if (t->is_local)
@@ -290,7 +283,7 @@ static const struct tpl_func TIME_METHODS[] = {
     METHOD("Nanosecond", time_nanosecond),
     METHOD1("Round", &TPL_DURATION, time_round),
     METHOD("Second", time_second),
-    METHOD("String", time_string),
+    METHOD("String", tpl_fn_string),
     METHOD1("Sub", &TPL_TIME, time_sub),
     METHOD1("Truncate", &TPL_DURATION, time_truncate_to),
     METHOD("UTC", time_utc),
@@ -350,21 +343,14 @@ static void location_put_text(const struct tpl_value *v, struct buf *out)
     buf_put(out, v->obj ? location_name(v->obj) : S("UTC"));
 }
 
-static bool location_string(TPL_ARGS)
-{
-    struct buf text = TPL_RESULT(call);
-    location_put_text(call->self, &text);
-    return tpl_return(&text, ret, err);
-}
-
-static const struct tpl_func LOCATION_METHODS[] = {METHOD("String", location_string)};
+static const struct tpl_func TEXT_METHODS[] = {METHOD("String", tpl_fn_string)};
 
 const struct tpl_type TPL_LOCATION = {
     NAME("time.Location"),
     .kind = TPL_KIND_STRUCT,
     .is_named = true,
-    .methods = LOCATION_METHODS,
-    .method_count = ARRAY_LEN(LOCATION_METHODS),
+    .methods = TEXT_METHODS,
+    .method_count = ARRAY_LEN(TEXT_METHODS),
     .put_text = location_put_text,
 };
 
@@ -486,8 +472,6 @@ static void weekday_put_text(const struct tpl_value *v, struct buf *out)
     else
         buf_printf(out, "%%!Weekday(%lld)", (long long)v->i);
 }
-
-static const struct tpl_func TEXT_METHODS[] = {METHOD("String", tpl_fn_string)};
 
 const struct tpl_type TPL_MONTH = {
     NAME("time.Month"),      .kind = TPL_KIND_INT, .is_named = true,

@@ -101,7 +101,7 @@ struct node {
 _Static_assert(sizeof(struct node) == 64, "a node grew");
 
 struct tpl_tree {
-    str name;
+    str name;                // first, for map_eq_str
     const struct node *head; // the prelude, a LIST that runs before the root; may be NULL
     struct node *root;
     const struct tpl_source *source;

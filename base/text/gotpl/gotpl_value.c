@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Values and their types: reading lists and maps, truth, assignability.
-#include <stdlib.h>
 
 #include "base/core/utf8.h"
 #include "base/text/gotpl/gotpl_internal.h"
+#include "base/text/unicode.h"
 
 // ---- types ------------------------------------------------------------------------------------
 
-#define SCALAR(kind_, text)                                                                        \
-    {                                                                                              \
-        .name = {text, sizeof(text) - 1}, .kind = (kind_)                                          \
-    }
 #define NAMED(kind_, text)                                                                         \
     {                                                                                              \
         .name = {text, sizeof(text) - 1}, .kind = (kind_), .is_named = true                        \
@@ -33,7 +29,7 @@ const struct tpl_type TPL_UINT64 = NAMED(TPL_KIND_UINT, "uint64");
 const struct tpl_type TPL_F64 = NAMED(TPL_KIND_FLOAT, "float64");
 const struct tpl_type TPL_COMPLEX = NAMED(TPL_KIND_COMPLEX, "complex128");
 const struct tpl_type TPL_STRING = NAMED(TPL_KIND_STRING, "string");
-const struct tpl_type TPL_ANY = SCALAR(TPL_KIND_ANY, "interface {}");
+const struct tpl_type TPL_ANY = {.name = S_INIT("interface {}"), .kind = TPL_KIND_ANY};
 const struct tpl_type TPL_RAW = NAMED(TPL_KIND_RAW, "reflect.Value");
 
 const struct tpl_type TPL_HTML = NAMED(TPL_KIND_STRING, "template.HTML");
@@ -120,32 +116,12 @@ bool tpl_map_find(const struct tpl_value *map, str key, struct tpl_value *ret)
     return false;
 }
 
-// Orders map keys, which all have the same type: strings bytewise, numbers by value with NaN first.
+// Orders map keys, which are either all strings or all ints.
 static int key_cmp(const struct tpl_value *a, const struct tpl_value *b)
 {
-    switch (tpl_kind_of(a)) {
-    case TPL_KIND_STRING:
+    if (tpl_kind_of(a) == TPL_KIND_STRING)
         return str_cmp(a->s, b->s);
-    case TPL_KIND_INT:
-        return (a->i > b->i) - (a->i < b->i);
-    case TPL_KIND_UINT:
-        return (a->u > b->u) - (a->u < b->u);
-    case TPL_KIND_FLOAT:
-        if (a->f != a->f || b->f != b->f)
-            return (b->f != b->f) - (a->f != a->f);
-        return (a->f > b->f) - (a->f < b->f);
-    case TPL_KIND_BOOL:
-        return a->b - b->b;
-    case TPL_KIND_NONE:
-    case TPL_KIND_COMPLEX:
-    case TPL_KIND_LIST:
-    case TPL_KIND_MAP:
-    case TPL_KIND_STRUCT:
-    case TPL_KIND_ANY:
-    case TPL_KIND_RAW:
-        break;
-    }
-    return 0;
+    return (a->i > b->i) - (a->i < b->i);
 }
 
 // A stable merge sort, so that the last of duplicate keys can be kept.
@@ -242,6 +218,13 @@ bool tpl_fn_string(TPL_ARGS)
     struct buf text = TPL_RESULT(call);
     call->self->type->put_text(call->self, &text);
     return tpl_return(&text, ret, err);
+}
+
+str tpl_quoted(struct arena *mem, str s)
+{
+    struct buf quoted = {.mem = mem};
+    buf_put_quoted(&quoted, s);
+    return buf_str(&quoted);
 }
 
 str tpl_type_name(struct arena *mem, const struct tpl_value *v)
