@@ -38,13 +38,8 @@ void terminal_put_report(struct buf *b, str text)
 
 static bool starts_with_paint(str text)
 {
-    static const char *const CODES[] = {"\033[00m", "\033[01m", "\033[02m",
-                                        "\033[31m", "\033[32m", "\033[33m"};
-    for (size_t i = 0; i < ARRAY_LEN(CODES); i++) {
-        if (str_starts(text, str_c(CODES[i])))
-            return true;
-    }
-    return false;
+    return str_is_one_of(str_slice(text, 0, CODE_BYTES),
+                         "\033[00m \033[01m \033[02m \033[31m \033[32m \033[33m");
 }
 
 void terminal_put_painted(struct buf *b, str text)

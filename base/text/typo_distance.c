@@ -30,11 +30,7 @@ static size_t align(str a, str b, size_t max)
 
 static bool is_number(str s)
 {
-    for (size_t i = 0; i < s.n; i++) {
-        if (!char_is_digit(s.p[i]))
-            return false;
-    }
-    return s.n > 0;
+    return s.n > 0 && str_count_digits(s, 0) == s.n;
 }
 
 size_t typo_distance(str a, str b, size_t max)

@@ -76,10 +76,8 @@ void aead_seal(const struct aead_key *k, const uint8_t nonce[AEAD_NONCE_BYTES], 
 {
     size_t n = plain.n + AEAD_TAG_BYTES;
     char *to = buf_reserve(out, n);
-    if (!to) {
-        out->is_full = true;
+    if (!to)
         return;
-    }
     gnutls_aead_cipher_hd_t cipher = cipher_open(k);
     int rc = gnutls_aead_cipher_encrypt(cipher, nonce, AEAD_NONCE_BYTES, data.p, data.n,
                                         AEAD_TAG_BYTES, plain.p, plain.n, to, &n);

@@ -87,15 +87,12 @@ static void put_field(struct buf *out, const struct msgpack_field *f, const void
     case MSGPACK_BOOL:
         buf_put_c(out, (char)(*(const bool *)member ? TRUE_ : FALSE_));
         return;
-    case MSGPACK_BYTES:
-        if (!((const str *)member)->p) {
-            buf_put_c(out, (char)NIL);
-            return;
-        }
-        put_raw(out, *(const str *)member);
-        return;
     case MSGPACK_STR:
-        put_raw(out, *(const str *)member);
+    case MSGPACK_BYTES:
+        if (f->type == MSGPACK_BYTES && !((const str *)member)->p)
+            buf_put_c(out, (char)NIL);
+        else
+            put_raw(out, *(const str *)member);
         return;
     }
 }

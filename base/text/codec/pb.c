@@ -14,30 +14,15 @@
 
 static enum pb_wire_type wire_type_of(ProtobufCType type)
 {
-    switch (type) {
-    case PROTOBUF_C_TYPE_FIXED64:
-    case PROTOBUF_C_TYPE_SFIXED64:
-    case PROTOBUF_C_TYPE_DOUBLE:
-        return PB_FIXED64;
-    case PROTOBUF_C_TYPE_FIXED32:
-    case PROTOBUF_C_TYPE_SFIXED32:
-    case PROTOBUF_C_TYPE_FLOAT:
-        return PB_FIXED32;
-    case PROTOBUF_C_TYPE_STRING:
-    case PROTOBUF_C_TYPE_BYTES:
-    case PROTOBUF_C_TYPE_MESSAGE:
-        return PB_BYTES;
-    case PROTOBUF_C_TYPE_INT32:
-    case PROTOBUF_C_TYPE_SINT32:
-    case PROTOBUF_C_TYPE_INT64:
-    case PROTOBUF_C_TYPE_SINT64:
-    case PROTOBUF_C_TYPE_UINT32:
-    case PROTOBUF_C_TYPE_UINT64:
-    case PROTOBUF_C_TYPE_BOOL:
-    case PROTOBUF_C_TYPE_ENUM:
-        break;
-    }
-    return PB_VARINT;
+    static const enum pb_wire_type TYPES[PROTOBUF_C_TYPE_MESSAGE + 1] = {
+        // the others are varints
+        [PROTOBUF_C_TYPE_FIXED64] = PB_FIXED64,  [PROTOBUF_C_TYPE_SFIXED64] = PB_FIXED64,
+        [PROTOBUF_C_TYPE_DOUBLE] = PB_FIXED64,   [PROTOBUF_C_TYPE_FIXED32] = PB_FIXED32,
+        [PROTOBUF_C_TYPE_SFIXED32] = PB_FIXED32, [PROTOBUF_C_TYPE_FLOAT] = PB_FIXED32,
+        [PROTOBUF_C_TYPE_STRING] = PB_BYTES,     [PROTOBUF_C_TYPE_BYTES] = PB_BYTES,
+        [PROTOBUF_C_TYPE_MESSAGE] = PB_BYTES,
+    };
+    return TYPES[type];
 }
 
 // Returns true if the wire type is valid for the field. Repeated numbers may also be packed.
@@ -143,10 +128,9 @@ static void *arena_allocate(void *arena, size_t bytes)
     return arena_alloc_raw(arena, bytes);
 }
 
-static void arena_release(void *arena, void *p) // a no-op: the arena is freed as a whole
+// Does nothing, because the arena is freed as a whole.
+static void arena_release(UNUSED void *arena, UNUSED void *p)
 {
-    (void)arena;
-    (void)p;
 }
 
 void *pb_unpack(const ProtobufCMessageDescriptor *type, str bytes, struct arena *mem,

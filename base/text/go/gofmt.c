@@ -132,15 +132,7 @@ void gofmt_unicode(struct buf *b, const struct gofmt *f, uint64_t c)
 // Truncates s to `prec` characters, if a precision is given.
 static str cut_to_prec(const struct gofmt *f, str s)
 {
-    if (!f->has_prec)
-        return s;
-    size_t bytes = 0;
-    for (int left = f->prec; left > 0 && bytes < s.n; left--) {
-        size_t width;
-        utf8_decode(str_skip(s, bytes), &width);
-        bytes += width;
-    }
-    return str_slice(s, 0, bytes);
+    return f->has_prec ? utf8_head(s, (size_t)f->prec) : s;
 }
 
 void gofmt_str(struct buf *b, const struct gofmt *f, str s)
@@ -151,32 +143,17 @@ void gofmt_str(struct buf *b, const struct gofmt *f, str s)
 void gofmt_hex(struct buf *b, const struct gofmt *f, str bytes, bool is_upper)
 {
     size_t count = f->has_prec && (size_t)f->prec < bytes.n ? (size_t)f->prec : bytes.n;
-    size_t wanted = f->has_width && f->width > 0 ? (size_t)f->width : 0;
-    if (count == 0) {
-        put_padding(b, f, wanted);
-        return;
-    }
-    size_t width = 2 * count;
-    if (f->space)
-        width = (f->sharp ? 2 * width : width) + count - 1;
-    else if (f->sharp)
-        width += 2;
-    size_t missing = wanted > width ? wanted - width : 0;
-    if (!f->minus)
-        put_padding(b, f, missing);
     str prefix = !f->sharp ? S("") : is_upper ? S("0X") : S("0x");
-    const char *alphabet = is_upper ? "0123456789ABCDEF" : "0123456789abcdef";
-    buf_put(b, prefix);
-    for (size_t i = 0; i < count; i++) {
-        if (f->space && i > 0) {
-            buf_put_c(b, ' ');
-            buf_put(b, prefix);
-        }
-        buf_put_c(b, alphabet[(uint8_t)bytes.p[i] >> 4]);
-        buf_put_c(b, alphabet[(uint8_t)bytes.p[i] & 15]);
+    defer(buf_done) struct buf text = {.max = b->max, .mem = b->mem};
+    for (size_t i = 0; i < count && !text.is_full; i++) {
+        if (i > 0 && f->space)
+            buf_put_c(&text, ' ');
+        if (i == 0 || f->space)
+            buf_put(&text, prefix);
+        buf_printf(&text, is_upper ? "%02X" : "%02x", (uint8_t)bytes.p[i]);
     }
-    if (f->minus)
-        put_padding(b, f, missing);
+    gofmt_pad(b, f, buf_str(&text));
+    b->is_full |= text.is_full;
 }
 
 // Can s stand between back-quotes (strconv.CanBackquote)?
@@ -230,13 +207,10 @@ static void force_point(struct buf *number, char verb, int prec)
     }
     if (!has_point && end == 2 && number->p[1] == '0')
         digits--;
-    defer(buf_done) struct buf tail = {.mem = number->mem};
-    buf_put(&tail, str_skip(buf_str(number), end));
-    number->n = end;
-    if (!has_point)
-        buf_put_c(number, '.');
-    buf_put_fill(number, '0', (size_t)MAX(digits, 0));
-    buf_put(number, buf_str(&tail));
+    defer(buf_done) struct buf added = {.mem = number->mem};
+    buf_put(&added, has_point ? S("") : S("."));
+    buf_put_fill(&added, '0', (size_t)MAX(digits, 0));
+    buf_insert(number, end, buf_str(&added));
 }
 
 void gofmt_f64(struct buf *b, const struct gofmt *f, double v, char verb)
@@ -252,9 +226,7 @@ void gofmt_f64(struct buf *b, const struct gofmt *f, double v, char verb)
         prec = 6;
 
     defer(buf_done) struct buf number = {.max = b->max, .mem = b->mem}; // always with a sign
-    if (!signbit(v) && isfinite(v))
-        buf_put_c(&number, '+');
-    if (isnan(v))
+    if (isnan(v) || (!signbit(v) && isfinite(v)))
         buf_put_c(&number, '+');
     buf_put_f64(&number, v, verb, prec);
     if (number.n < 2) { // the output is full

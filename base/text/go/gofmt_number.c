@@ -4,7 +4,6 @@
 
 #include "base/core/f64_chars.h"
 #include "base/text/go/gofmt.h"
-#include "base/text/unicode.h"
 
 // ---- floats to text ---------------------------------------------------------------------------
 
@@ -151,10 +150,7 @@ static void put_binary(struct buf *b, double v)
 {
     int exponent;
     buf_put_u64(b, f64_split(v, &exponent));
-    buf_put_c(b, 'p');
-    if (exponent >= 0)
-        buf_put_c(b, '+');
-    buf_put_i64(b, exponent);
+    buf_printf(b, "p%+d", exponent);
 }
 
 #define HEX_ONE ((uint64_t)1 << 60) // the position of a hexadecimal mantissa's leading 1
@@ -274,16 +270,11 @@ bool gofmt_parse_f64(str s, double *ret, struct err *err)
     double value = 0;
     is_good = is_good && (!has_underscore || underscores_are_placed_well(s)) &&
               str_to_f64(str_from(plain, n), &value);
-    if (!is_good) {
-        defer(buf_done) struct buf quoted = {0};
-        buf_put_quoted(&quoted, s);
-        return err_set(err, ERR_SYNTAX, "strconv.ParseFloat: parsing %.*s: invalid syntax",
-                       STR(buf_str(&quoted)));
-    }
+    if (!is_good)
+        return err_set(err, ERR_SYNTAX, "strconv.ParseFloat: parsing \"%.*s\": invalid syntax",
+                       STR(s));
     *ret = value;
-    bool spells_infinity = false;
-    for (size_t i = 0; i < n; i++)
-        spells_infinity |= (plain[i] | 0x20) == 'n';
+    bool spells_infinity = str_find_any(s, 0, "nN") != STR_NONE;
     if (isinf(value) && !spells_infinity)
         return err_set(err, ERR_INVALID, "strconv.ParseFloat: parsing \"%.*s\": value out of range",
                        STR(s));

@@ -45,17 +45,23 @@ struct gotime gotime_from_zoned(struct zoned_time z)
     return t;
 }
 
+// Returns the given instant in the time zone of t.
+static struct gotime at_instant(struct gotime t, int64_t unix_s, int32_t nanos)
+{
+    t.unix_s = CLAMP(unix_s, -UNIX_S_MAX, UNIX_S_MAX);
+    t.nanos = nanos;
+    if (t.tzone) {
+        struct tzone_offset o = tzone_at(t.tzone, t.unix_s);
+        t.offset_s = o.offset_s;
+        t.zone = o.abbreviation;
+        t.is_dst = o.is_dst;
+    }
+    return t;
+}
+
 struct gotime gotime_in(struct gotime t, const struct tzone *tzone)
 {
-    struct gotime moved = gotime_utc(t.unix_s, t.nanos);
-    if (!tzone)
-        return moved;
-    struct tzone_offset o = tzone_at(tzone, t.unix_s);
-    moved.tzone = tzone;
-    moved.offset_s = o.offset_s;
-    moved.zone = o.abbreviation;
-    moved.is_dst = o.is_dst;
-    return moved;
+    return at_instant((struct gotime){.tzone = tzone, .zone = S("UTC")}, t.unix_s, t.nanos);
 }
 
 bool gotime_is_zero(const struct gotime *t)
@@ -78,20 +84,6 @@ dur_ns gotime_sub(const struct gotime *a, const struct gotime *b)
         return sub_saturated(a->mono_ns, b->mono_ns);
     i128 d = (i128)(a->unix_s - b->unix_s) * NS_PER_S + a->nanos - b->nanos;
     return (dur_ns)CLAMP(d, (i128)INT64_MIN, (i128)INT64_MAX);
-}
-
-// Returns the given instant in the time zone of t.
-static struct gotime at_instant(struct gotime t, int64_t unix_s, int32_t nanos)
-{
-    t.unix_s = CLAMP(unix_s, -UNIX_S_MAX, UNIX_S_MAX);
-    t.nanos = nanos;
-    if (t.tzone) {
-        struct tzone_offset o = tzone_at(t.tzone, t.unix_s);
-        t.offset_s = o.offset_s;
-        t.zone = o.abbreviation;
-        t.is_dst = o.is_dst;
-    }
-    return t;
 }
 
 struct gotime gotime_add(struct gotime t, dur_ns d)

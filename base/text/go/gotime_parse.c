@@ -61,12 +61,8 @@ static bool take_fraction(str *s, size_t bytes, int *ret_nanos)
 
 static size_t fraction_bytes(str s) // the length of a leading ".123" or ",123", or 0
 {
-    if (s.n < 2 || (s.p[0] != '.' && s.p[0] != ',') || !char_is_digit(str_at(s, 1)))
-        return 0;
-    size_t n = 2;
-    while (char_is_digit(str_at(s, n)))
-        n++;
-    return n;
+    size_t digits = char_is_one_of(str_at(s, 0), ".,") ? str_count_digits(s, 1) : 0;
+    return digits ? 1 + digits : 0;
 }
 
 static bool take_second(str *s, const struct chunk *c, struct parsed *p)
@@ -83,8 +79,7 @@ static bool take_second(str *s, const struct chunk *c, struct parsed *p)
 
 static bool take_offset(str *s, const struct chunk *c, struct parsed *p)
 {
-    if (c->element == EL_ISO_OFFSET && s->n && s->p[0] == 'Z') {
-        *s = str_skip(*s, 1);
+    if (c->element == EL_ISO_OFFSET && str_take_prefix(s, S("Z"))) {
         p->is_utc = true;
         return true;
     }
@@ -95,11 +90,8 @@ static bool take_offset(str *s, const struct chunk *c, struct parsed *p)
     str rest = str_skip(*s, 1);
     int count = c->has_seconds ? 3 : c->has_minutes ? 2 : 1;
     for (int i = 0; i < count; i++) {
-        if (i > 0 && c->has_colons) {
-            if (rest.p[0] != ':')
-                return false;
-            rest = str_skip(rest, 1);
-        }
+        if (i > 0 && c->has_colons && !str_take_prefix(&rest, S(":")))
+            return false;
         if (!take_digits(&rest, 2, 2, &parts[i]))
             return false;
     }
@@ -115,19 +107,9 @@ static bool take_offset(str *s, const struct chunk *c, struct parsed *p)
 // Length of "+N" or "-N" with N up to 23, or 0.
 static size_t signed_hours_bytes(str s)
 {
-    if (s.n < 2 || (s.p[0] != '+' && s.p[0] != '-'))
-        return 0;
-    str rest = str_skip(s, 1);
-    int hours;
-    size_t n = 0;
-    while (char_is_digit(str_at(rest, n)))
-        n++;
-    str digits = str_slice(rest, 0, n);
-    while (digits.n > 1 && digits.p[0] == '0')
-        digits = str_skip(digits, 1);
-    if (n == 0 || digits.n > 2 || !take_digits(&digits, 1, 2, &hours) || hours > 23)
-        return 0;
-    return 1 + n;
+    size_t n = char_is_one_of(str_at(s, 0), "+-") ? str_count_digits(s, 1) : 0;
+    uint64_t hours;
+    return str_to_u64(str_slice(s, 1, 1 + n), &hours) && hours <= 23 ? 1 + n : 0;
 }
 
 static size_t zone_bytes(str s)
@@ -152,9 +134,8 @@ static size_t zone_bytes(str s)
 
 static bool take_zone(str *s, struct parsed *p)
 {
-    if (str_starts(*s, S("UTC"))) {
+    if (str_take_prefix(s, S("UTC"))) {
         p->is_utc = true;
-        *s = str_skip(*s, 3);
         return true;
     }
     size_t n = zone_bytes(*s);
@@ -295,42 +276,16 @@ static bool take_literal(str *s, str literal)
     return true;
 }
 
-static void put_time_quoted(struct buf *b, str s) // Go's time package escapes byte by byte
-{
-    buf_put_c(b, '"');
-    for (size_t i = 0; i < s.n; i++) {
-        uint8_t c = (uint8_t)s.p[i];
-        if (c >= 0x80 || c < ' ') {
-            buf_put(b, S("\\x"));
-            buf_put_hex(b, str_from(&s.p[i], 1));
-        } else {
-            if (c == '"' || c == '\\')
-                buf_put_c(b, '\\');
-            buf_put_c(b, (char)c);
-        }
-    }
-    buf_put_c(b, '"');
-}
-
 static bool fail_element(str layout, str value, str element, str rest, struct err *err)
 {
-    defer(buf_done) struct buf text = {0};
-    buf_put(&text, S("parsing time "));
-    put_time_quoted(&text, value);
-    buf_put(&text, S(" as "));
-    put_time_quoted(&text, layout);
-    buf_put(&text, S(": cannot parse "));
-    put_time_quoted(&text, rest);
-    buf_put(&text, S(" as "));
-    put_time_quoted(&text, element);
-    return err_set(err, ERR_SYNTAX, "%.*s", STR(buf_str(&text)));
+    return err_set(err, ERR_SYNTAX,
+                   "parsing time \"%.*s\" as \"%.*s\": cannot parse \"%.*s\" as \"%.*s\"",
+                   STR(value), STR(layout), STR(rest), STR(element));
 }
 
 static bool fail_because(str value, const char *why, const char *what, struct err *err)
 {
-    defer(buf_done) struct buf text = {0};
-    put_time_quoted(&text, value);
-    return err_set(err, ERR_INVALID, "parsing time %.*s: %s%s", STR(buf_str(&text)), what, why);
+    return err_set(err, ERR_INVALID, "parsing time \"%.*s\": %s%s", STR(value), what, why);
 }
 
 // Turns a day of the year into month and day, or checks those given.
@@ -377,12 +332,9 @@ bool gotime_parse(str layout, str value, struct arena *mem, struct gotime *ret, 
             return fail_element(layout, value, c.text, before, err);
         left = c.rest;
     }
-    if (rest.n) {
-        defer(buf_done) struct buf quoted = {0};
-        put_time_quoted(&quoted, rest);
-        buf_put_c(&quoted, '\0');
-        return fail_because(value, quoted.p, "extra text: ", err);
-    }
+    if (rest.n)
+        return err_set(err, ERR_INVALID, "parsing time \"%.*s\": extra text: \"%.*s\"", STR(value),
+                       STR(rest));
     if (p.is_pm && p.hour < 12)
         p.hour += 12;
     else if (p.is_am && p.hour == 12)

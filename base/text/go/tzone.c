@@ -2,6 +2,7 @@
 #include "base/text/go/tzone.h"
 
 #include "base/core/time.h"
+#include "base/text/go/gotime.h"
 
 struct local_type {
     int32_t offset_s;
@@ -70,59 +71,46 @@ static bool take_name(str *s, struct arena *mem, str *ret)
 
 static bool take_number(str *s, int max, int *ret)
 {
-    int value = 0;
-    size_t n = 0;
-    for (; n < s->n && n < 5 && char_is_digit(s->p[n]); n++)
-        value = value * 10 + (s->p[n] - '0');
-    if (n == 0 || value > max)
+    uint32_t value;
+    size_t n = str_count_digits(*s, 0);
+    if (!str_read_digits(*s, n, 10, &value) || value > (uint32_t)max)
         return false;
     *s = str_skip(*s, n);
-    *ret = value;
+    *ret = (int)value;
     return true;
 }
 
 // Parses [+-]hh[:mm[:ss]] into seconds.
 static bool take_clock(str *s, int32_t *ret)
 {
-    int sign = 1;
-    if (s->n && (s->p[0] == '-' || s->p[0] == '+')) {
-        sign = s->p[0] == '-' ? -1 : 1;
-        *s = str_skip(*s, 1);
-    }
+    int sign = str_take_prefix(s, S("-")) ? -1 : 1;
+    if (sign > 0)
+        str_take_prefix(s, S("+"));
     int parts[3] = {0};
     for (int i = 0; i < 3; i++) {
         if (!take_number(s, i == 0 ? 24 * 7 : 59, &parts[i]))
             return false;
-        if (i == 2 || !s->n || s->p[0] != ':')
+        if (i == 2 || !str_take_prefix(s, S(":")))
             break;
-        *s = str_skip(*s, 1);
     }
     *ret = sign * (parts[0] * 3600 + parts[1] * 60 + parts[2]);
-    return true;
-}
-
-static bool take_char(str *s, char c)
-{
-    if (!s->n || s->p[0] != c)
-        return false;
-    *s = str_skip(*s, 1);
     return true;
 }
 
 static bool take_rule(str *s, struct change_rule *ret)
 {
     bool is_good;
-    if (take_char(s, 'M')) {
+    if (str_take_prefix(s, S("M"))) {
         ret->kind = 'M';
-        is_good = take_number(s, 12, &ret->month) && take_char(s, '.') &&
-                  take_number(s, 5, &ret->week) && take_char(s, '.') &&
+        is_good = take_number(s, 12, &ret->month) && str_take_prefix(s, S(".")) &&
+                  take_number(s, 5, &ret->week) && str_take_prefix(s, S(".")) &&
                   take_number(s, 6, &ret->day) && ret->month >= 1 && ret->week >= 1;
     } else {
-        ret->kind = take_char(s, 'J') ? 'J' : 'D';
+        ret->kind = str_take_prefix(s, S("J")) ? 'J' : 'D';
         is_good = take_number(s, 365, &ret->day);
     }
     ret->second = 2 * 3600;
-    return is_good && (!take_char(s, '/') || take_clock(s, &ret->second));
+    return is_good && (!str_take_prefix(s, S("/")) || take_clock(s, &ret->second));
 }
 
 static void parse_tail(str s, struct arena *mem, struct tail_rule *ret)
@@ -141,8 +129,8 @@ static void parse_tail(str s, struct arena *mem, struct tail_rule *ret)
             return;
         ret->daylight.offset_s = -west_s;
     }
-    ret->has_dst = take_char(&s, ',') && take_rule(&s, &ret->start) && take_char(&s, ',') &&
-                   take_rule(&s, &ret->end) && s.n == 0;
+    ret->has_dst = str_take_prefix(&s, S(",")) && take_rule(&s, &ret->start) &&
+                   str_take_prefix(&s, S(",")) && take_rule(&s, &ret->end) && s.n == 0;
 }
 
 // Returns when the rule takes effect, in local seconds since January 1, 00:00.
@@ -171,16 +159,7 @@ static struct tzone_offset tail_at(const struct tail_rule *t, int64_t unix_s)
 {
     if (!t->has_dst)
         return t->standard;
-    int64_t year = 1970 + (unix_s + t->standard.offset_s) / 31556952;
-    for (int guess = 0; guess < 3; guess++) { // the estimate is at most a year off
-        int64_t start_s = unix_from_civil(year, 1, 1, 0, 0, 0);
-        if (unix_s + t->standard.offset_s < start_s)
-            year--;
-        else if (unix_s + t->standard.offset_s >= unix_from_civil(year + 1, 1, 1, 0, 0, 0))
-            year++;
-        else
-            break;
-    }
+    int64_t year = gotime_civil(&(struct gotime){.unix_s = unix_s + t->standard.offset_s}).year;
     int64_t start_s = unix_from_civil(year, 1, 1, 0, 0, 0);
     int64_t second = unix_s - start_s;
     int64_t dst_from = rule_second(&t->start, year, start_s) - t->standard.offset_s;

@@ -266,18 +266,8 @@ const struct mql_func *mql_func_find(str name)
         return NULL;
     for (size_t i = 0; i < name.n; i++)
         text[i] = char_to_lower(name.p[i]);
-    size_t low = 0, high = ARRAY_LEN(FUNCS);
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        int order = str_cmp(FUNCS[middle].name, str_from(text, name.n));
-        if (order == 0)
-            return &FUNCS[middle];
-        if (order < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return NULL;
+    str lower = str_from(text, name.n);
+    return bsearch(&lower, FUNCS, ARRAY_LEN(FUNCS), sizeof(*FUNCS), str_cmp_items);
 }
 
 bool mql_func_is_aggregate(str name)

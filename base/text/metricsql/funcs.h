@@ -23,7 +23,7 @@ enum mql_push {
 #define MQL_ARG_LAST (-1)
 
 struct mql_func {
-    str name; // lower case
+    str name; // lower case; first, so that a function sorts as a str
     enum mql_func_class class;
     enum mql_push push;
     int series_arg;      // index of the argument that holds the series, or MQL_ARG_LAST

@@ -32,13 +32,7 @@ static size_t decode_escape(str s, uint32_t *ret)
 
 bool mql_ident_starts(str s)
 {
-    if (s.n == 0)
-        return false;
-    uint32_t rune;
-    size_t width;
-    if (s.p[0] == '\\')
-        return decode_escape(str_skip(s, 1), &rune) > 0;
-    return is_first(utf8_decode(s, &width));
+    return mql_ident_scan(s) > 0;
 }
 
 size_t mql_ident_scan(str s)

@@ -5,7 +5,6 @@
 #include "base/text/metricsql/node.h"
 #include "base/text/metricsql/number.h"
 #include "base/text/metricsql/words.h"
-#include "base/text/unicode.h"
 
 static const char INTERVAL[] = "$__interval";
 
@@ -34,20 +33,10 @@ static bool skip_blank(struct mql_lexer *l)
     }
 }
 
-static bool fail_at(struct err *err, str before, str rest)
-{
-    struct buf text = {.max = ERR_TEXT_BYTES};
-    buf_put(&text, before);
-    buf_put_quoted(&text, str_slice(rest, 0, ERR_TEXT_BYTES));
-    err_set(err, ERR_SYNTAX, "%.*s", STR(buf_str(&text)));
-    buf_done(&text);
-    return false;
-}
-
 size_t mql_string_scan(str s, struct err *err)
 {
     if (s.n < 2) {
-        fail_at(err, S("cannot find end of string in "), s);
+        err_set(err, ERR_SYNTAX, "cannot find end of string in \"%.*s\"", STR(s));
         return 0;
     }
     char quote = s.p[0];
@@ -56,9 +45,7 @@ size_t mql_string_scan(str s, struct err *err)
             return i + 1;
         i += s.p[i] == '\\';
     }
-    char before[] = "cannot find closing quote ? for the string ";
-    before[sizeof("cannot find closing quote ") - 1] = quote;
-    fail_at(err, str_c(before), s);
+    err_set(err, ERR_SYNTAX, "cannot find closing quote %c for the string \"%.*s\"", quote, STR(s));
     return 0;
 }
 
@@ -88,7 +75,7 @@ static bool scan_literal(struct mql_lexer *l, str s, struct mql_token *t, size_t
     t->kind = MQL_TOKEN_NUMBER;
     if (mql_number_starts(s))
         return (*n = mql_number_scan(s, &l->error)) > 0;
-    return fail_at(&l->error, S("cannot recognize "), s);
+    return err_set(&l->error, ERR_SYNTAX, "cannot recognize \"%.*s\"", STR(s));
 }
 
 static bool lexer_scan(struct mql_lexer *l, struct mql_token *t)

@@ -19,23 +19,13 @@ static void reorder_quantile_args(struct mql_call *c, struct arena *mem)
 // Looks up the function of every call, in the order of mql_visit.
 static bool resolve(struct mql_expr *e, struct arena *mem, struct err *err)
 {
-    switch (e->kind) {
-    case MQL_NUMBER:
-    case MQL_STRING:
-    case MQL_DURATION:
-    case MQL_SELECTOR:
-    case MQL_PARENS:
-    case MQL_WITH:
-        return true;
-    case MQL_ROLLUP:
+    if (e->kind == MQL_ROLLUP)
         return resolve(e->rollup.expr, mem, err) &&
                (!e->rollup.at || resolve(e->rollup.at, mem, err));
-    case MQL_BINARY:
+    if (e->kind == MQL_BINARY)
         return resolve(e->binary.left, mem, err) && resolve(e->binary.right, mem, err);
-    case MQL_CALL:
-    case MQL_AGGREGATE:
-        break;
-    }
+    if (e->kind != MQL_CALL && e->kind != MQL_AGGREGATE)
+        return true;
     for (size_t i = 0; i < e->call.count; i++) {
         if (!resolve(e->call.args[i], mem, err))
             return false;
@@ -107,4 +97,11 @@ void mql_visit(const struct mql_expr *e, mql_visit_fn *fn, void *owner)
         break;
     }
     fn(owner, e, NULL);
+}
+
+str mql_text(const struct mql_expr *e, struct arena *mem)
+{
+    struct buf text = {.mem = mem};
+    buf_put_mql(&text, e);
+    return buf_str(&text);
 }

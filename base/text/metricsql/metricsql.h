@@ -32,6 +32,8 @@ const struct mql_expr *mql_parse(str text, struct arena *mem, struct err *err);
 
 // Writes the canonical text, which mql_parse reads back as the same tree.
 void buf_put_mql(struct buf *b, const struct mql_expr *e);
+str mql_text(const struct mql_expr *e, struct arena *mem); // the same
+
 void buf_put_mql_modifier(struct buf *b, const struct mql_modifier *m); // by(a,b)
 void buf_put_mql_template(struct buf *b, const struct mql_template *t); // f(a) = a + 1
 

@@ -15,9 +15,7 @@ struct mql_expr *mql_node(struct arena *mem, enum mql_kind kind)
 
 struct mql_expr *mql_node_copy(struct arena *mem, const struct mql_expr *e)
 {
-    struct mql_expr *copy = arena_alloc_raw(mem, sizeof(*copy));
-    *copy = *e;
-    return copy;
+    return arena_copy(mem, e, 1);
 }
 
 struct mql_expr *mql_node_number(struct arena *mem, double value)
@@ -102,11 +100,6 @@ void *mql_grow(struct arena *mem, void *items, size_t count, size_t *cap, size_t
     return count < *cap ? items : vec_grow(mem, items, count, cap, count + 1, item_bytes);
 }
 
-void mql_list_add(struct mql_list *l, struct arena *mem, struct mql_expr *e)
-{
-    vec_push_in(l, mem, e);
-}
-
 void mql_names_add(struct mql_names *l, struct arena *mem, str name)
 {
     vec_push_in(l, mem, name);
@@ -114,11 +107,7 @@ void mql_names_add(struct mql_names *l, struct arena *mem, str name)
 
 bool mql_names_has(const str *names, size_t count, str name)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (str_eq(names[i], name))
-            return true;
-    }
-    return false;
+    return str_is_among(name, names, count);
 }
 
 // ---- selectors ---------------------------------------------------------------------------------
@@ -241,9 +230,14 @@ str mql_quote(struct arena *mem, str s)
     return buf_str(&quoted);
 }
 
-str mql_quote_expr(struct arena *mem, const struct mql_expr *e)
+str mql_show(struct arena *mem, const struct mql_expr *e)
 {
     struct buf text = {.mem = mem, .max = ERR_TEXT_BYTES};
     buf_put_mql(&text, e);
-    return mql_quote(mem, buf_str(&text));
+    return buf_str(&text);
+}
+
+str mql_quote_expr(struct arena *mem, const struct mql_expr *e)
+{
+    return mql_quote(mem, mql_show(mem, e));
 }

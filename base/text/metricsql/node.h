@@ -23,12 +23,6 @@ bool mql_node_measure(struct mql_expr *e, struct err *err);
 // Makes room for one more item in an array that is not a VEC. Returns `items` or a larger copy.
 void *mql_grow(struct arena *mem, void *items, size_t count, size_t *cap, size_t item_bytes);
 
-struct mql_list {
-    struct mql_expr **items;
-    size_t count, cap;
-};
-void mql_list_add(struct mql_list *l, struct arena *mem, struct mql_expr *e);
-
 struct mql_names {
     str *items;
     size_t count, cap;
@@ -62,4 +56,5 @@ bool mql_join_strings(struct arena *mem, str a, str b, str *ret, struct err *err
 
 // Quotes s as Go does, for error texts. Only the first ERR_TEXT_BYTES of s are used.
 str mql_quote(struct arena *mem, str s);
+str mql_show(struct arena *mem, const struct mql_expr *e);       // the start of its canonical text
 str mql_quote_expr(struct arena *mem, const struct mql_expr *e); // quotes the canonical text of e

@@ -5,20 +5,10 @@
 
 #include "base/core/time.h"
 #include "base/text/go/gofmt.h"
-#include "base/text/unicode.h"
 
 static char lower_at(str s, size_t i)
 {
     return char_to_lower(str_at(s, i));
-}
-
-static bool fail_quoted(struct err *err, const char *before, str s, const char *after)
-{
-    struct buf quoted = {.max = ERR_TEXT_BYTES};
-    buf_put_quoted(&quoted, str_slice(s, 0, ERR_TEXT_BYTES));
-    err_set(err, ERR_SYNTAX, "%s%.*s%s", before, STR(buf_str(&quoted)), after);
-    buf_done(&quoted);
-    return false;
 }
 
 // ---- numbers -----------------------------------------------------------------------------------
@@ -65,12 +55,10 @@ static size_t scan_exponent(str s, size_t i, struct err *err) // i is just after
 {
     if (str_at(s, i) == '-' || str_at(s, i) == '+')
         i++;
-    size_t digits = i;
-    while (char_is_digit(str_at(s, i)))
-        i++;
-    if (i > digits)
-        return i;
-    fail_quoted(err, "missing exponent part in ", s, "");
+    size_t digits = str_count_digits(s, i);
+    if (digits > 0)
+        return i + digits;
+    err_set(err, ERR_SYNTAX, "missing exponent part in \"%.*s\"", STR(s));
     return 0;
 }
 
@@ -101,19 +89,8 @@ size_t mql_number_scan(str s, struct err *err)
 
 static double suffix_value(str suffix) // 1 for an empty suffix
 {
-    if (suffix.n == 0)
-        return 1;
     double base = lower_at(suffix, 1) == 'i' ? 1024 : 1000;
-    switch (lower_at(suffix, 0)) {
-    case 'k':
-        return base;
-    case 'm':
-        return base * base;
-    case 'g':
-        return base * base * base;
-    default:
-        return base * base * base * base;
-    }
+    return suffix.n ? pow(base, (double)(1 + str_find(S("kmgt"), lower_at(suffix, 0)))) : 1;
 }
 
 // Returns the suffix at the end of a literal, or an empty string.
@@ -126,46 +103,21 @@ static str literal_suffix(str s)
     return mql_number_scan_suffix(suffix) == suffix.n ? suffix : (str){0};
 }
 
-// Returns whether all bytes after the prefix are digits of that base, so that a parse error can
-// only mean overflow.
-static bool has_only_digits(str s)
-{
-    char kind = lower_at(s, 1);
-    for (size_t i = special_prefix(s); i < s.n; i++) {
-        bool is_good = kind == 'x'   ? char_is_hex(s.p[i])
-                       : kind == 'b' ? s.p[i] == '0' || s.p[i] == '1'
-                                     : s.p[i] >= '0' && s.p[i] <= '7';
-        if (!is_good)
-            return false;
-    }
-    return s.n > special_prefix(s);
-}
-
 static bool parse_special(str s, double *ret, struct err *err)
 {
     uint64_t value;
-    bool is_good = gofmt_parse_u64(s, &value);
-    if (is_good && value <= INT64_MAX) {
-        *ret = (double)value;
-        return true;
-    }
-    bool is_too_big = is_good || has_only_digits(s);
-    return fail_quoted(err, "strconv.ParseInt: parsing ", s,
-                       is_too_big ? ": value out of range" : ": invalid syntax");
+    if (!gofmt_parse_u64(s, &value) || value > INT64_MAX)
+        return err_set(err, ERR_SYNTAX, "\"%.*s\" is not an integer of at most 63 bits", STR(s));
+    *ret = (double)value;
+    return true;
 }
 
 bool mql_number_parse(str s, double *ret, struct err *err)
 {
     if (mql_number_is_special(s))
         return parse_special(s, ret, err);
-    char text[64]; // lower case, as error texts show it
     str suffix = literal_suffix(s);
     str digits = str_slice(s, 0, s.n - suffix.n);
-    if (digits.n <= sizeof(text)) {
-        for (size_t i = 0; i < digits.n; i++)
-            text[i] = lower_at(digits, i);
-        digits = str_from(text, digits.n);
-    }
     if (!gofmt_parse_f64(digits, ret, err))
         return false;
     *ret *= suffix_value(suffix);
@@ -179,32 +131,18 @@ bool mql_number_parse(str s, double *ret, struct err *err)
 static size_t scan_part(str s, bool may_be_negative)
 {
     size_t i = may_be_negative && str_at(s, 0) == '-';
-    while (char_is_digit(str_at(s, i)))
-        i++;
+    i += str_count_digits(s, i);
     if (i == 0)
         return 0;
-    if (str_at(s, i) == '.') {
-        i++;
-        while (char_is_digit(str_at(s, i)))
-            i++;
-    }
-    switch (lower_at(s, i)) {
-    case 'm':
-        if (lower_at(s, i + 1) == 's')
-            return i + 2;
-        if (lower_at(s, i + 1) == 'i' || lower_at(s, i + 1) == 'b')
-            return 0; // Mi and MB are suffixes of numbers, and so is M
-        return s.p[i] == 'm' ? i + 1 : 0;
-    case 's':
-    case 'h':
-    case 'd':
-    case 'w':
-    case 'y':
-    case 'i':
-        return i + 1;
-    default:
-        return 0;
-    }
+    if (str_at(s, i) == '.')
+        i += 1 + str_count_digits(s, i + 1);
+    char unit = lower_at(s, i), next = lower_at(s, i + 1);
+    if (unit != 'm')
+        return char_is_one_of(unit, "shdwyi") ? i + 1 : 0;
+    if (next == 's')
+        return i + 2;
+    // Mi and MB are suffixes of numbers, and so is M.
+    return s.p[i] == 'M' || next == 'i' || next == 'b' ? 0 : i + 1;
 }
 
 size_t mql_duration_scan(str s)
@@ -215,35 +153,9 @@ size_t mql_duration_scan(str s)
     return n;
 }
 
-// Replaces *err with upstream's error text if a part of the duration has no digits, as in "-m".
-static bool check_parts(str s, struct err *err)
-{
-    for (size_t n = 0; s.n; s = str_skip(s, n)) {
-        n = scan_part(s, true);
-        size_t unit = n > 1 && lower_at(s, n - 2) == 'm' ? 2 : 1;
-        double ignored;
-        if (n == 0)
-            return true;
-        if (!gofmt_parse_f64(str_slice(s, 0, n - unit), &ignored, err)) {
-            char text[8];
-            size_t bytes = MIN(n, sizeof(text));
-            for (size_t i = 0; i < bytes; i++)
-                text[i] = lower_at(s, i);
-            return err_wrap(err, "cannot parse duration \"%.*s\"", (int)bytes, text);
-        }
-    }
-    return true;
-}
-
 bool mql_duration_check(str s, struct err *err)
 {
     int64_t ms;
-    if (dur_ms_parse_metricsql(s, 0, &ms, err))
-        return true;
-    check_parts(s, err);
-    struct buf quoted = {.max = ERR_TEXT_BYTES};
-    buf_put_quoted(&quoted, s);
-    err_wrap(err, "cannot parse duration %.*s", STR(buf_str(&quoted)));
-    buf_done(&quoted);
-    return false;
+    return dur_ms_parse_metricsql(s, 0, &ms, err) ||
+           err_wrap(err, "cannot parse duration \"%.*s\"", STR(s));
 }

@@ -60,7 +60,7 @@ void mql_unread(struct mql_parser *p, struct mql_token before)
     p->token = before;
 }
 
-bool mql_peek_is(struct mql_parser *p, char sign)
+static bool mql_peek_is(struct mql_parser *p, char sign) // tests the token after p->token
 {
     struct mql_token t = {0};
     size_t at = p->lexer.at;

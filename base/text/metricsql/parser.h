@@ -21,7 +21,6 @@ struct mql_parser {
 bool mql_next(struct mql_parser *p);
 // Pushes p->token back, and makes `before` the current token again.
 void mql_unread(struct mql_parser *p, struct mql_token before);
-bool mql_peek_is(struct mql_parser *p, char sign); // tests the token after p->token
 
 bool mql_is_sign(const struct mql_parser *p, char sign);
 bool mql_is_word(const struct mql_parser *p, str word); // case-insensitive

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The parser for calls, aggregates, lists and WITH.
+#include "base/core/vec.h"
 #include "base/text/metricsql/ident.h"
 #include "base/text/metricsql/metricsql.h"
 #include "base/text/metricsql/parser.h"
@@ -9,7 +10,7 @@
 static bool parse_list(struct mql_parser *p, const char *where, const char *want,
                        struct mql_call *ret)
 {
-    struct mql_list list = {0};
+    VEC(struct mql_expr *) list = {0};
     for (;;) {
         if (!mql_next(p))
             return false;
@@ -18,7 +19,7 @@ static bool parse_list(struct mql_parser *p, const char *where, const char *want
         struct mql_expr *e = mql_parse_expr(p);
         if (!e)
             return false;
-        mql_list_add(&list, p->mem, e);
+        vec_push_in(&list, p->mem, e);
         if (mql_is_sign(p, ')'))
             break;
         if (!mql_is_sign(p, ','))
@@ -64,18 +65,12 @@ struct mql_expr *mql_parse_call(struct mql_parser *p)
 
 // ---- aggregates --------------------------------------------------------------------------------
 
-// Parses an unsigned integer, with the error texts of Go's Atoi.
 static bool parse_limit(struct mql_parser *p, int64_t *ret)
 {
-    str text = p->token.text;
-    if (str_to_i64(text, ret))
+    if (str_to_i64(p->token.text, ret))
         return mql_next(p);
-    bool is_number = text.n > 0;
-    for (size_t i = 0; i < text.n; i++)
-        is_number &= char_is_digit(text.p[i]);
-    str quoted = mql_quote(p->mem, text);
-    return err_set(p->err, ERR_SYNTAX, "cannot parse limit %.*s: strconv.Atoi: parsing %.*s: %s",
-                   STR(quoted), STR(quoted), is_number ? "value out of range" : "invalid syntax");
+    return err_set(p->err, ERR_SYNTAX, "cannot parse limit \"%.*s\" as an integer",
+                   STR(p->token.text));
 }
 
 static bool is_aggregate_modifier(const struct mql_parser *p)
@@ -116,11 +111,6 @@ struct mql_expr *mql_parse_aggregate(struct mql_parser *p)
 
 // ---- lists of names ----------------------------------------------------------------------------
 
-static str without_quotes(str literal)
-{
-    return str_slice(literal, 1, literal.n - 1);
-}
-
 // Limits the length of a list of names, because checking the names takes quadratic time.
 static bool check_length(struct mql_parser *p, size_t count)
 {
@@ -132,7 +122,7 @@ static bool parse_names(struct mql_parser *p, struct mql_names *ret)
 {
     while (!mql_is_sign(p, ')')) {
         if (p->token.kind == MQL_TOKEN_STRING && p->token.text.n > 2)
-            p->token.text = without_quotes(p->token.text);
+            p->token.text = str_slice(p->token.text, 1, p->token.text.n - 1);
         else if (p->token.kind != MQL_TOKEN_IDENT)
             return mql_unexpected(p, "identList", "\"ident\"");
         mql_names_add(ret, p->mem, mql_ident_unescape(p->mem, p->token.text));

@@ -89,27 +89,18 @@ static bool parse_filter(struct mql_parser *p, struct mql_source_filter *f)
     return true;
 }
 
-struct filter_list {
-    struct mql_source_filter *items;
-    size_t count, cap;
-};
-
-static struct mql_source_filter *filter_add(struct filter_list *l, struct arena *mem)
-{
-    vec_reserve_in(l, mem, l->count + 1);
-    return &l->items[l->count++];
-}
-
 // Parses one alternative, up to "or" or the closing brace.
 static bool parse_filters(struct mql_parser *p, const struct mql_source_filter *metric,
                           struct mql_source_filters *ret)
 {
-    struct filter_list list = {0};
+    VEC(struct mql_source_filter) list = {0};
     if (metric)
-        *filter_add(&list, p->mem) = *metric;
+        vec_push_in(&list, p->mem, *metric);
     for (;;) {
-        if (!parse_filter(p, filter_add(&list, p->mem)))
+        struct mql_source_filter f = {0};
+        if (!parse_filter(p, &f))
             return false;
+        vec_push_in(&list, p->mem, f);
         if (mql_is_word(p, S("or")) || mql_is_sign(p, '}'))
             break;
         if (!mql_is_sign(p, ','))
@@ -135,9 +126,7 @@ static bool parse_braces(struct mql_parser *p, const struct mql_source_filter *m
         s->source = mql_grow(p->mem, s->source, s->source_count, &cap, sizeof(*s->source));
         struct mql_source_filters *alternative = &s->source[s->source_count++];
         if (metric && s->source_count == 1 && mql_is_sign(p, '}')) {
-            alternative->items = arena_new(p->mem, struct mql_source_filter);
-            alternative->items[0] = *metric;
-            alternative->count = 1;
+            *alternative = (struct mql_source_filters){arena_copy(p->mem, metric, 1), 1};
         } else if (!parse_filters(p, metric, alternative)) {
             return false;
         }
@@ -157,8 +146,7 @@ struct mql_expr *mql_parse_selector(struct mql_parser *p)
             return NULL;
         if (!mql_is_sign(p, '{')) {
             e->selector.source = arena_new(p->mem, struct mql_source_filters);
-            e->selector.source->items = arena_new(p->mem, struct mql_source_filter);
-            e->selector.source->items[0] = metric;
+            e->selector.source->items = arena_copy(p->mem, &metric, 1);
             e->selector.source->count = e->selector.source_count = 1;
             return e;
         }

@@ -32,16 +32,14 @@ static double compute(enum mql_op op, double a, double b)
     case MQL_OP_POW:
         return isnan(a) ? a : pow(a, b);
     case MQL_OP_AND:
+    case MQL_OP_IF:
         return isnan(b) ? b : a;
     case MQL_OP_OR:
     case MQL_OP_DEFAULT:
         return isnan(a) ? b : a;
-    case MQL_OP_UNLESS:
-        return (double)NAN;
-    case MQL_OP_IF:
-        return isnan(b) ? b : a;
     case MQL_OP_IFNOT:
         return isnan(b) ? a : (double)NAN;
+    case MQL_OP_UNLESS:
     case MQL_OP_NONE:
     case MQL_OP_EQ:
     case MQL_OP_NE:
@@ -63,11 +61,6 @@ static bool compare_numbers(enum mql_op op, double a, double b)
     return op == MQL_OP_LT ? a < b : op == MQL_OP_LE ? a <= b : op == MQL_OP_GT ? a > b : a >= b;
 }
 
-static bool compare_strings(enum mql_op op, str a, str b)
-{
-    return compare_numbers(op, str_cmp(a, b), 0);
-}
-
 static struct mql_expr *fold_numbers(struct arena *mem, const struct mql_binary *b)
 {
     double left = b->left->number.value, right = b->right->number.value;
@@ -87,7 +80,7 @@ static struct mql_expr *fold_strings(struct arena *mem, struct mql_expr *e)
         return mql_join_strings(mem, left, right, &joined, NULL) ? mql_node_string(mem, joined) : e;
     if (!mql_op_is_comparison(b->op))
         return e;
-    bool holds = compare_strings(b->op, left, right);
+    bool holds = compare_numbers(b->op, str_cmp(left, right), 0);
     return mql_node_number(mem, !holds && !b->is_bool ? (double)NAN : holds);
 }
 

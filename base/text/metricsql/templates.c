@@ -181,10 +181,8 @@ static struct mql_expr *expand_duration(struct mql_expander *x, struct mql_scope
     // A number means seconds.
     if (e->kind == MQL_NUMBER)
         return mql_node_place(mql_duration_node(x->mem, e->number.text, x->err), e);
-    struct buf text = {.mem = x->mem, .max = ERR_TEXT_BYTES};
-    buf_put_mql(&text, e);
     err_set(x->err, ERR_INVALID, "unexpected value for WITH template %.*s; got %.*s; want duration",
-            STR(mql_quote(x->mem, name)), STR(buf_str(&text)));
+            STR(mql_quote(x->mem, name)), STR(mql_show(x->mem, e)));
     return NULL;
 }
 
@@ -323,9 +321,7 @@ static bool expand_durations(struct mql_expander *x, struct mql_scope scope, str
                 return true;
         }
     }
-    struct buf text = {.mem = x->mem, .max = ERR_TEXT_BYTES};
-    buf_put_mql(&text, r->expr);
-    return err_wrap(x->err, "cannot parse %s %.*s", what, STR(buf_str(&text)));
+    return err_wrap(x->err, "cannot parse %s %.*s", what, STR(mql_show(x->mem, r->expr)));
 }
 
 static struct mql_expr *expand_rollup(struct mql_expander *x, struct mql_scope scope,

@@ -2,7 +2,6 @@
 // Expands templates in selectors, both inside the braces and in place of the metric name.
 #include "base/core/hash.h"
 #include "base/core/map.h"
-#include "base/text/metricsql/metricsql.h"
 #include "base/text/metricsql/templates.h"
 #include "base/text/regex/regex.h"
 
@@ -19,24 +18,6 @@ static bool filter_has_key(const void *item, const void *key)
     return mql_filter_eq(item, key);
 }
 
-#define FEW_FILTERS 16 // shorter lists are searched without a hash table
-
-static bool has_filter(const struct mql_filters *l, const struct mql_filter *f, struct map *seen)
-{
-    if (l->count < FEW_FILTERS) {
-        for (size_t i = 0; i < l->count; i++) {
-            if (mql_filter_eq(&l->items[i], f))
-                return true;
-        }
-        return false;
-    }
-    if (seen->count == 0) {
-        for (size_t i = 0; i < l->count; i++)
-            map_insert(seen, filter_hash(&l->items[i]), &l->items[i]);
-    }
-    return map_find(seen, filter_hash(f), filter_has_key, f) != NULL;
-}
-
 // Removes repeated filters in place, keeping the order.
 static struct mql_filters without_duplicates(const struct mql_filter_list *l)
 {
@@ -44,11 +25,10 @@ static struct mql_filters without_duplicates(const struct mql_filter_list *l)
     defer(map_done) struct map seen = {0};
     for (size_t i = 0; i < l->count; i++) {
         struct mql_filter f = l->items[i];
-        if (has_filter(&out, &f, &seen))
+        if (map_find(&seen, filter_hash(&f), filter_has_key, &f))
             continue;
-        out.items[out.count++] = f;
-        if (seen.count > 0)
-            map_insert(&seen, filter_hash(&f), &out.items[out.count - 1]);
+        out.items[out.count] = f;
+        map_insert(&seen, filter_hash(&f), &out.items[out.count++]);
     }
     return out;
 }
@@ -108,13 +88,11 @@ static bool add_template(struct mql_expander *x, struct mql_scope scope, const s
                        "WITH template %.*s inside %.*s must be {...}; got %.*s",
                        STR(mql_quote(x->mem, s->label)), STR(mql_quote_expr(x->mem, e)),
                        STR(mql_quote_expr(x->mem, body)));
-    if (body->selector.count > 1) {
-        struct buf text = {.mem = x->mem, .max = ERR_TEXT_BYTES};
-        buf_put_mql(&text, body);
-        return err_set(
-            x->err, ERR_INVALID, "WITH template %.*s at %.*s must be {...} without 'or'; got %.*s",
-            STR(mql_quote(x->mem, s->label)), STR(mql_quote_expr(x->mem, e)), STR(buf_str(&text)));
-    }
+    if (body->selector.count > 1)
+        return err_set(x->err, ERR_INVALID,
+                       "WITH template %.*s at %.*s must be {...} without 'or'; got %.*s",
+                       STR(mql_quote(x->mem, s->label)), STR(mql_quote_expr(x->mem, e)),
+                       STR(mql_show(x->mem, body)));
     return body->selector.count == 0 || add_all(x, &a->filters, &body->selector.alternatives[0], 0);
 }
 
@@ -247,10 +225,8 @@ static struct mql_expr *replace_name(struct mql_expander *x, const struct mql_fo
     }
     if (inner->count != 1 && s->count != 1) {
         struct mql_expr braces = {.kind = MQL_SELECTOR, .selector = *inner};
-        struct buf text = {.mem = x->mem, .max = ERR_TEXT_BYTES};
-        buf_put_mql(&text, &braces);
         err_set(x->err, ERR_INVALID, "%.*s mustn't contain 'or' filters; got %.*s",
-                STR(mql_quote(x->mem, mql_selector_name(s))), STR(buf_str(&text)));
+                STR(mql_quote(x->mem, mql_selector_name(s))), STR(mql_show(x->mem, &braces)));
         return NULL;
     }
     struct mql_expr *merged = merge(x, inner, s);

@@ -162,11 +162,7 @@ static const str EDGES[] = {[MQL_EDGES_PLAIN] = S_INIT(""),
 
 enum mql_edges mql_edges_find(str text)
 {
-    for (enum mql_edges edges = MQL_EDGES_ANCHORED; edges < ARRAY_LEN(EDGES); edges++) {
-        if (str_eq_nocase(EDGES[edges], text))
-            return edges;
-    }
-    return MQL_EDGES_PLAIN;
+    return (enum mql_edges)find_word(EDGES, ARRAY_LEN(EDGES), text);
 }
 
 str mql_edges_text(enum mql_edges edges)

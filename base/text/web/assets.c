@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text/web/assets.h"
 
-#include "base/core/f64.h"
-
 const struct asset *asset_find(const struct asset *assets, str path)
 {
     for (; assets->path; assets++) {

@@ -9,15 +9,13 @@ bool http_date_parse(str text, time_ns *ret)
     static const char *const layouts[] = {"Mon, 02 Jan 2006 15:04:05 GMT",
                                           "Monday, 02-Jan-06 15:04:05 GMT",
                                           "Mon Jan _2 15:04:05 2006"};
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct gotime t;
-    struct err err = ERR_INIT;
     bool is_date = false;
     for (size_t i = 0; i < ARRAY_LEN(layouts) && !is_date; i++)
-        is_date = gotime_parse(str_c(layouts[i]), text, &mem, &t, &err);
+        is_date = gotime_parse(str_c(layouts[i]), text, &mem, &t, NULL);
     if (is_date)
         *ret = gotime_unix_ns(&t);
-    arena_done(&mem);
     return is_date;
 }
 

@@ -489,16 +489,6 @@ static str token_at(str text)
     return str_slice(text, 0, n);
 }
 
-static bool precedes_command(str token)
-{
-    static const char *const TOKENS[] = {"-", "(", "|", "=", "if", "range", "with"};
-    for (size_t i = 0; i < ARRAY_LEN(TOKENS); i++) {
-        if (str_eq(token, str_c(TOKENS[i])))
-            return true;
-    }
-    return false;
-}
-
 enum name_use {
     NAME_NOT_CALLED,
     NAME_CALLED_ALONE,      // {{ name }}
@@ -513,7 +503,7 @@ static enum name_use find_use(str *rest, str name)
     for (*rest = str_trim(*rest); rest->n && !str_starts(*rest, S("}}"));) {
         str token = token_at(*rest);
         *rest = str_trim(str_skip(*rest, token.n));
-        if (str_eq(token, name) && precedes_command(previous)) {
+        if (str_eq(token, name) && str_is_one_of(previous, "- ( | = if range with")) {
             bool has_argument = rest->n && str_find(S(".$\"`("), rest->p[0]) != STR_NONE &&
                                 rest->p > token.p + token.n;
             has_argument |= char_is_alnum(str_at(*rest, 0));

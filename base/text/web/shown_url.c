@@ -8,13 +8,9 @@
 
 bool is_secret_name(str name)
 {
-    static const char *const WORDS[] = {"assertion", "auth", "pass", "key", "secret", "token"};
     defer(buf_done) struct buf lower = {0};
-    bool is_secret = false;
     buf_put_lower(&lower, name);
-    for (size_t i = 0; i < ARRAY_LEN(WORDS); i++)
-        is_secret |= str_contains(buf_str(&lower), str_c(WORDS[i]));
-    return is_secret;
+    return str_test_words(buf_str(&lower), str_contains, "assertion auth pass key secret token");
 }
 
 // Copies a query string, replacing the values of secret parameters. Returns false if there are
@@ -71,8 +67,7 @@ static void put_param_name(struct buf *out, str piece)
     str_cut(piece, '=', &name, &value);
     if (url_query_unescape(name, out))
         return;
-    buf_clear(out);
-    buf_put(out, name);
+    buf_set(out, name);
 }
 
 // Only the start of the name is compared, because a path may have been appended to the query.

@@ -2,7 +2,6 @@
 #include "base/text/web/url.h"
 
 #include "base/core/hostport.h"
-#include "base/text/unicode.h"
 #include "base/text/web/url_escape.h"
 
 // ---- parsing ------------------------------------------------------------------------------------
@@ -53,9 +52,7 @@ static bool port_is_valid(str s) // empty, or ":" followed by digits
 
 static bool port_fail(str port, struct err *err)
 {
-    defer(buf_done) struct buf quoted = {0};
-    buf_put_quoted(&quoted, port);
-    return err_set(err, ERR_SYNTAX, "invalid port %.*s after host", STR(buf_str(&quoted)));
+    return err_set(err, ERR_SYNTAX, "invalid port \"%.*s\" after host", STR(port));
 }
 
 // Parses [address%25zone]:port. The zone has its own escaping rules (RFC 6874).
@@ -204,9 +201,7 @@ static bool parse_fail(str whole, str shown, struct arena *mem, struct err *err)
         if (parse_without_fragment(shown, mem, &unused, err))
             err_set(err, ERR_SYNTAX, "net/url: invalid userinfo");
     }
-    defer(buf_done) struct buf quoted = {0};
-    buf_put_quoted(&quoted, shown);
-    return err_wrap(err, "parse %.*s", STR(buf_str(&quoted)));
+    return err_wrap(err, "parse \"%.*s\"", STR(shown));
 }
 
 bool url_parse(str text, struct arena *mem, struct url *ret, struct err *err)

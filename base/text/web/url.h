@@ -59,6 +59,7 @@ str url_param_first(const struct url_params *p, str name, bool *ret_has); // ret
 str url_param_last(const struct url_params *p, str name, bool *ret_has);
 // Go's Values.Encode: sorted by name, values of one name in their order.
 void buf_put_params(struct buf *b, const struct url_params *p);
+struct url_params url_params_copy(const struct url_params *p, struct arena *mem); // with the texts
 
 // ---- text that need not be a valid URL ----------------------------------------------------------
 

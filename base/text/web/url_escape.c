@@ -4,24 +4,16 @@
 // RFC 3986 §2.2 and §2.3, following Go where the RFC allows a choice.
 static bool must_escape(char c, enum url_part part)
 {
-    if (char_is_alnum(c) || char_is_one_of(c, "-_.~"))
-        return false;
-    switch (part) {
-    case URL_PART_HOST:
-    case URL_PART_ZONE:
-        return !char_is_one_of(c, "!$&'()*+,;=:[]<>\"");
-    case URL_PART_PATH:
-        return !char_is_one_of(c, "$&+,/:;=@");
-    case URL_PART_PATH_SEGMENT:
-        return !char_is_one_of(c, "$&+:=@");
-    case URL_PART_USER:
-        return !char_is_one_of(c, "$&+,;=");
-    case URL_PART_QUERY:
-        return true;
-    case URL_PART_FRAGMENT:
-        return !char_is_one_of(c, "$&+,/:;=?@!()*");
-    }
-    return true;
+    static const char *const ALLOWED[] = {
+        [URL_PART_HOST] = "!$&'()*+,;=:[]<>\"",
+        [URL_PART_ZONE] = "!$&'()*+,;=:[]<>\"",
+        [URL_PART_PATH] = "$&+,/:;=@",
+        [URL_PART_PATH_SEGMENT] = "$&+:=@",
+        [URL_PART_USER] = "$&+,;=",
+        [URL_PART_QUERY] = "",
+        [URL_PART_FRAGMENT] = "$&+,/:;=?@!()*",
+    };
+    return !char_is_alnum(c) && !char_is_one_of(c, "-_.~") && !char_is_one_of(c, ALLOWED[part]);
 }
 
 void buf_put_url_escaped(struct buf *b, str s, enum url_part part)
@@ -40,18 +32,9 @@ void buf_put_url_escaped(struct buf *b, str s, enum url_part part)
     buf_put(b, str_skip(s, plain_from));
 }
 
-// Returns the byte that the leading %XX of s encodes, or -1.
-static int escaped_byte(str s)
-{
-    if (s.n < 3)
-        return -1;
-    int high = char_hex(s.p[1]), low = char_hex(s.p[2]);
-    return high < 0 || low < 0 ? -1 : high << 4 | low;
-}
-
 // A host may escape only non-ASCII bytes and '%'. A zone may escape only '%', a space, and bytes
 // that are valid in a host.
-static bool escape_is_allowed(str escape, int byte, enum url_part part)
+static bool escape_is_allowed(str escape, uint32_t byte, enum url_part part)
 {
     if (part == URL_PART_HOST)
         return byte >= 0x80 || str_eq(escape, S("%25"));
@@ -68,8 +51,9 @@ bool url_unescape(str s, enum url_part part, struct buf *out, struct err *err)
         char c = s.p[i];
         if (c == '%') {
             str escape = str_slice(s, i, i + 3);
-            int byte = escaped_byte(escape);
-            if (byte < 0 || !escape_is_allowed(escape, byte, part))
+            uint32_t byte;
+            if (!str_read_digits(str_skip(escape, 1), 2, 16, &byte) ||
+                !escape_is_allowed(escape, byte, part))
                 return err_set(err, ERR_SYNTAX, "invalid URL escape \"%.*s\"", STR(escape));
             buf_put_c(out, (char)(uint8_t)byte);
             i += 2;

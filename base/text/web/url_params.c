@@ -64,32 +64,36 @@ str url_param_last(const struct url_params *p, str name, bool *ret_has)
     return param_value(found, ret_has);
 }
 
-struct param_ref {
-    const struct url_param *param;
-};
+struct url_params url_params_copy(const struct url_params *p, struct arena *mem)
+{
+    struct url_params copy = {arena_array(mem, struct url_param, p->count), p->count};
+    for (size_t i = 0; i < p->count; i++)
+        copy.items[i] =
+            (struct url_param){arena_str(mem, p->items[i].name), arena_str(mem, p->items[i].value)};
+    return copy;
+}
 
 // Orders by name, then by original position.
 static int param_ref_cmp(const void *a, const void *b)
 {
-    const struct url_param *x = ((const struct param_ref *)a)->param;
-    const struct url_param *y = ((const struct param_ref *)b)->param;
+    const struct url_param *x = *(const struct url_param *const *)a;
+    const struct url_param *y = *(const struct url_param *const *)b;
     int order = str_cmp(x->name, y->name);
     return order ? order : (x > y) - (x < y);
 }
 
 void buf_put_params(struct buf *b, const struct url_params *p)
 {
-    struct param_ref *sorted = mem_array(struct param_ref, p->count);
+    const struct url_param **sorted = mem_array(const struct url_param *, p->count);
     for (size_t i = 0; i < p->count; i++)
-        sorted[i].param = &p->items[i];
-    if (p->count > 1)
-        qsort(sorted, p->count, sizeof(*sorted), param_ref_cmp);
+        sorted[i] = &p->items[i];
+    qsort(sorted, p->count, sizeof(const struct url_param *), param_ref_cmp);
     for (size_t i = 0; i < p->count; i++) {
         if (i > 0)
             buf_put_c(b, '&');
-        buf_put_query_escaped(b, sorted[i].param->name);
+        buf_put_query_escaped(b, sorted[i]->name);
         buf_put_c(b, '=');
-        buf_put_query_escaped(b, sorted[i].param->value);
+        buf_put_query_escaped(b, sorted[i]->value);
     }
     mem_free(sorted);
 }

@@ -99,7 +99,7 @@ static void graphite_refusals_show_where(void **state)
               "\"1.\"; context: \"1.\"");
     check_bad(graphiteql_check, "08",
               "cannot parse target expression: cannot parse integer \"08\": "
-              "strconv.ParseInt: parsing \"08\": invalid syntax; context: "
+              "\"08\" is not an integer of at most 63 bits; context: "
               "\"08\"");
 }
 

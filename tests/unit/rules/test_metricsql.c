@@ -131,11 +131,11 @@ static void refusals_say_what_was_expected(void **state)
                   "singleExpr: unexpected token \"\"; want \"(\", \"{\", \"-\", \"+\"; unparsed "
                   "data: \"\"");
     check_refused("08",
-                  "positivenumberExpr: cannot parse \"08\": strconv.ParseInt: parsing \"08\": "
-                  "invalid syntax; unparsed data: \"08\"");
+                  "positivenumberExpr: cannot parse \"08\": \"08\" is not an integer of at most "
+                  "63 bits; unparsed data: \"08\"");
     check_refused("0xffffffffffffffff",
-                  "positivenumberExpr: cannot parse \"0xffffffffffffffff\": strconv.ParseInt: "
-                  "parsing \"0xffffffffffffffff\": value out of range; unparsed data: "
+                  "positivenumberExpr: cannot parse \"0xffffffffffffffff\": "
+                  "\"0xffffffffffffffff\" is not an integer of at most 63 bits; unparsed data: "
                   "\"0xffffffffffffffff\"");
     check_refused("1e", "cannot find the first token: missing exponent part in \"1e\"");
     check_refused("a b", "unparsed data left: \"b\"");
@@ -144,9 +144,8 @@ static void refusals_say_what_was_expected(void **state)
                                "\"# b\"");
     check_refused("x[5M]", "cannot parse duration \"5M\": cannot parse duration \"5M\"; unparsed "
                            "data: \"]\"");
-    check_refused("x[5m-m]", "cannot parse duration \"5m-m\": cannot parse duration \"-m\": "
-                             "strconv.ParseFloat: parsing \"-\": invalid syntax; unparsed data: "
-                             "\"]\"");
+    check_refused("x[5m-m]", "cannot parse duration \"5m-m\": cannot parse duration \"-m\"; "
+                             "unparsed data: \"]\"");
     check_refused("x[(]", "duration: unexpected token \"(\"; want valid duration; unparsed data: "
                           "\"(]\"");
     check_refused("x @ 1 @ 2", "duplicate `@` token; unparsed data: \"@ 2\"");
@@ -164,8 +163,7 @@ static void refusals_say_what_was_expected(void **state)
                   "cannot parse prefix for group_left(a): StringExpr: unexpected token \"5\"; want "
                   "\"string\"; unparsed data: \"5 b\"");
     check_refused("sum(x) limit 99999999999999999999",
-                  "cannot parse limit \"99999999999999999999\": strconv.Atoi: parsing "
-                  "\"99999999999999999999\": value out of range; unparsed data: "
+                  "cannot parse limit \"99999999999999999999\" as an integer; unparsed data: "
                   "\"99999999999999999999\"");
     check_refused("foo(x)", "unsupported function \"foo\"");
     check_refused(

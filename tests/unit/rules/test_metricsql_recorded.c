@@ -143,6 +143,7 @@ static void expand(UNUSED const void *context, str input, struct arena *mem, str
 static void syntax(UNUSED void **state)
 {
     recorded_check(DIRECTORY "syntax.cases", expand, NULL);
+    recorded_check("tests/unit/rules/expected/metricsql_numbers.cases", expand, NULL);
 }
 
 static void rollups(void **state)

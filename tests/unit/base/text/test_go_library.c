@@ -114,6 +114,7 @@ static const struct callee CALLEES[] = {
 static void results_and_errors_are_those_of_go(UNUSED void **state)
 {
     calls_check("tests/unit/base/text/recorded/library.cases", CALLEES, NULL);
+    calls_check("tests/unit/base/text/cases/quoted_errors.cases", CALLEES, NULL);
 }
 
 int test_go_library(void)
