@@ -2,7 +2,6 @@
 #include "base/service/client_auth.h"
 
 #include "base/env/files.h"
-#include "base/text/unicode.h"
 #include "base/text/web/shown_url.h"
 #include "base/text/web/url.h"
 
@@ -110,15 +109,13 @@ static bool build_tls(const struct client_tls *t, struct arena *mem, struct http
 bool client_auth_read_ca(struct env *env, struct httpconf *conf, struct arena *mem, struct err *err)
 {
     struct httpconf_secret *ca = &conf->tls.ca;
-    struct buf text = {0};
+    defer(buf_done) struct buf text = {0};
     if (ca->file.n == 0)
         return true;
-    bool ok = env_file_read(env, ca->file, CLIENT_CA_BYTES_MAX, &text, err) ||
-              err_wrap(err, "cannot load root CAs: cannot read `ca_file`");
-    if (ok)
-        ca->text = arena_str(mem, buf_str(&text));
-    buf_done(&text);
-    return ok;
+    if (!env_file_read(env, ca->file, CLIENT_CA_BYTES_MAX, &text, err))
+        return err_wrap(err, "cannot load root CAs: cannot read `ca_file`");
+    ca->text = arena_str(mem, buf_str(&text));
+    return true;
 }
 
 // ---- OAuth2 ------------------------------------------------------------------------------------
@@ -159,22 +156,13 @@ bool client_oauth2_build(const struct client_oauth2 *o, struct arena *mem,
 
 // ---- the scheme --------------------------------------------------------------------------------
 
-static str quoted(str s, struct arena *mem)
-{
-    struct buf b = {0};
-    buf_put_quoted(&b, s);
-    str text = arena_str(mem, buf_str(&b));
-    buf_done(&b);
-    return text;
-}
-
-static bool build_authorization(const struct client_authorization *a, struct arena *mem,
-                                struct httpconf *ret, struct err *err)
+static bool build_authorization(const struct client_authorization *a, struct httpconf *ret,
+                                struct err *err)
 {
     if (a->credentials.n && a->credentials_file.n) // the error must not show the secret
         return err_set(err, ERR_INVALID,
-                       "both `credentials`=\"<secret>\" and `credentials_file`=%.*s are set",
-                       STR(quoted(a->credentials_file, mem)));
+                       "both `credentials`=\"<secret>\" and `credentials_file`=\"%.*s\" are set",
+                       STR(a->credentials_file));
     ret->auth = HTTPCONF_AUTHORIZATION;
     ret->type = a->type.n ? a->type : S("Bearer");
     ret->credentials = (struct httpconf_secret){a->credentials, a->credentials_file};
@@ -203,8 +191,7 @@ static bool build_basic(const struct client_basic_auth *b, struct httpconf *ret,
     return true;
 }
 
-static bool build_bearer(const struct client_auth *a, struct arena *mem, struct httpconf *ret,
-                         struct err *err)
+static bool build_bearer(const struct client_auth *a, struct httpconf *ret, struct err *err)
 {
     bool is_taken = ret->auth != HTTPCONF_NO_AUTH;
     if (a->bearer_token_file.n && is_taken)
@@ -213,8 +200,8 @@ static bool build_bearer(const struct client_auth *a, struct arena *mem, struct 
                        "`bearer_token_file`");
     if (a->bearer_token_file.n && a->bearer_token.n)
         return err_set(err, ERR_INVALID,
-                       "both `bearer_token`=\"<secret>\" and `bearer_token_file`=%.*s are set",
-                       STR(quoted(a->bearer_token_file, mem)));
+                       "both `bearer_token`=\"<secret>\" and `bearer_token_file`=\"%.*s\" are set",
+                       STR(a->bearer_token_file));
     if (a->bearer_token.n && is_taken)
         return err_set(err, ERR_INVALID,
                        "cannot simultaneously use `authorization`, `basic_auth` and "
@@ -246,9 +233,8 @@ bool client_auth_build(const struct client_auth *a, struct arena *mem, struct ht
                        struct err *err)
 {
     *ret = (struct httpconf){.dialect = HTTPCONF_VM, .proxy.from_environment = true};
-    return (!a->authorization || build_authorization(a->authorization, mem, ret, err)) &&
-           (!a->basic_auth || build_basic(a->basic_auth, ret, err)) &&
-           build_bearer(a, mem, ret, err) &&
+    return (!a->authorization || build_authorization(a->authorization, ret, err)) &&
+           (!a->basic_auth || build_basic(a->basic_auth, ret, err)) && build_bearer(a, ret, err) &&
            (!a->oauth2 || build_oauth2(a->oauth2, mem, ret, err)) &&
            (build_tls(a->tls, mem, &ret->tls, err) || err_wrap(err, "cannot initialize tls")) &&
            build_headers(&a->headers, mem, &ret->headers, &ret->header_count, err);

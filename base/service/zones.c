@@ -5,14 +5,9 @@
 #include "base/service/zoneinfo.h"
 
 struct named_zone {
-    str name;
+    str name;                 // first, for map_eq_str
     const struct tzone *zone; // NULL if the name is unknown
 };
-
-static bool has_name(const void *item, const void *key)
-{
-    return str_eq(((const struct named_zone *)item)->name, *(const str *)key);
-}
 
 void zones_done(struct zones *z)
 {
@@ -24,7 +19,7 @@ const struct tzone *zones_find(void *zones, str name)
 {
     struct zones *z = zones;
     uint64_t hash = hash_seeded(0, name);
-    struct named_zone *known = map_find(&z->by_name, hash, has_name, &name);
+    struct named_zone *known = map_find(&z->by_name, hash, map_eq_str, &name);
     if (known)
         return known->zone;
     if (!tzone_name_is_valid(name) || z->by_name.count == ZONES_MAX)
@@ -43,8 +38,7 @@ const struct tzone *zones_find(void *zones, str name)
 const struct tzone *zones_find_local(struct zones *z, const char *tz)
 {
     str name = str_c(tz ? tz : "/etc/localtime");
-    if (str_starts(name, S(":")))
-        name = str_skip(name, 1);
+    str_take_prefix(&name, S(":"));
     if (str_starts(name, S("/")))
         return zoneinfo_load_file(z->env, name, S("Local"), &z->mem, NULL);
     return name.n && !str_eq(name, S("UTC")) ? zones_find(z, name) : NULL;

@@ -147,8 +147,7 @@ void span_rename(struct span *s, str name)
 {
     if (!s)
         return;
-    buf_clear(&s->name);
-    buf_put(&s->name, str_slice(name, 0, SPAN_TEXT_BYTES_MAX));
+    buf_set(&s->name, str_slice(name, 0, SPAN_TEXT_BYTES_MAX));
 }
 
 void span_put_attribute(struct buf *out, unsigned field, const char *key, str text)

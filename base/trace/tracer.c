@@ -254,9 +254,8 @@ void tracer_configure(struct tracer *t, const struct tracer_options *opt)
     t->is_compressed = opt->is_compressed;
     t->sampling_fraction = opt->sampling_fraction;
     t->timeout = opt->timeout > 0 ? opt->timeout : DUR_SECONDS(10);
-    str host = opt->endpoint, resolver = S("dns:///"); // gRPC targets may have this prefix
-    if (str_starts(host, resolver))
-        host = str_skip(host, resolver.n);
+    str host = opt->endpoint;
+    str_take_prefix(&host, S("dns:///")); // gRPC targets may have this prefix
     t->url = arena_printf(&t->mem, "%s://%.*s%s", opt->is_insecure ? "http" : "https", STR(host),
                           opt->is_grpc ? GRPC_PATH : HTTP_PATH);
     t->http = (struct httpconf){
@@ -275,7 +274,6 @@ void tracer_configure(struct tracer *t, const struct tracer_options *opt)
 
 void tracer_drain(struct tracer *t, void (*on_drained)(void *owner), void *owner)
 {
-    timer_init(&t->drain_timer, on_drained, owner);
-    env_timer_after(t->env, &t->drain_timer, TRACER_DRAIN_MAX);
+    env_timer_start(t->env, &t->drain_timer, TRACER_DRAIN_MAX, on_drained, owner);
     schedule(t);
 }

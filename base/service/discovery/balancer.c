@@ -66,8 +66,7 @@ static void server_free_if_unused(struct server *s)
 
 static struct server *server_find(struct list *servers, str address)
 {
-    list_each (node, servers) {
-        struct server *s = list_item(node, struct server, link);
+    list_each_item (struct server, s, servers, link) {
         if (str_eq(str_c(s->address), address))
             return s;
     }
@@ -85,8 +84,7 @@ static struct server *server_acquire(struct balancer *b)
 {
     mono_ns now = env_mono(b->env);
     struct server *best = list_item(b->servers.next, struct server, link);
-    list_each (node, &b->servers) {
-        struct server *s = list_item(node, struct server, link);
+    list_each_item (struct server, s, &b->servers, link) {
         if (is_better(s, best, now))
             best = s;
     }
@@ -108,11 +106,9 @@ static str address_of(const struct balancer *b, const struct dns_record *r, stru
 {
     if (b->kind == DNS_SRV)
         return arena_printf(mem, "%.*s:%u", STR(r->target), r->port ? r->port : b->port);
-    struct buf text = {.mem = mem};
     struct addr a = r->addr;
     a.port = b->port;
-    buf_put_addr(&text, &a);
-    return buf_str(&text);
+    return arena_str(mem, str_c(addr_text(&a).c));
 }
 
 // Returns the "host:port" of each usable record. IPv6 addresses are skipped if there are IPv4 ones,
@@ -135,12 +131,8 @@ static str *addresses_of(const struct balancer *b, const struct dns_record *reco
 
 static void set_servers(struct balancer *b, const str *addresses, size_t count)
 {
-    list_each_safe (node, &b->servers) {
-        struct server *s = list_item(node, struct server, link);
-        bool stays = false;
-        for (size_t i = 0; i < count && !stays; i++)
-            stays = str_eq(addresses[i], str_c(s->address));
-        if (stays)
+    list_each_item_safe (struct server, s, &b->servers, link) {
+        if (str_is_among(str_c(s->address), addresses, count))
             continue;
         list_remove(&s->link);
         b->server_count--;
@@ -259,15 +251,12 @@ static void copy_request(struct balanced_request *r, const struct http_request *
 {
     assert(from->long_body.bytes == 0 && !from->may_send);
     struct arena *mem = &r->mem;
-    struct http_header *headers = arena_array(mem, struct http_header, from->header_count + 1);
+    struct http_header *headers = http_headers_copy(from->headers, from->header_count, mem);
     r->request = *from;
     r->request.method = arena_str(mem, from->method);
     r->request.url = arena_str(mem, from->url);
     r->request.body = arena_str(mem, from->body);
     r->request.headers = headers;
-    for (size_t i = 0; i < from->header_count; i++)
-        headers[i] = (struct http_header){arena_str(mem, from->headers[i].name),
-                                          arena_str(mem, from->headers[i].value)};
     if (http_header_find(headers, from->header_count, S("Host")).n == 0)
         headers[r->request.header_count++] = (struct http_header){S("Host"), r->balancer->host};
 }

@@ -83,8 +83,7 @@ void sd_targets_done(struct sd_targets *t)
 str sd_joined(const struct str_list *texts, struct arena *mem)
 {
     struct buf all = {.mem = mem};
-    for (size_t i = 0; i < texts->count; i++)
-        buf_printf(&all, "%s%.*s", i ? "," : "", STR(texts->items[i]));
+    buf_put_joined(&all, texts->items, texts->count, ",");
     return all.n ? buf_str(&all) : S("");
 }
 

@@ -4,7 +4,6 @@
 #include "base/core/hash.h"
 #include "base/core/path.h"
 #include "base/text/encode.h"
-#include "base/text/unicode.h"
 #include "base/text/web/shown_url.h"
 #include "base/text/web/url.h"
 
@@ -86,14 +85,11 @@ static str proxy_authorization(const struct client_auth *a, struct arena *mem)
 {
     if (!a->basic_auth)
         return arena_printf(mem, "Bearer %.*s", STR(a->bearer_token));
-    struct buf pair = {0}, text = {0};
+    defer(buf_wipe) struct buf pair = {0}, text = {0};
     buf_printf(&pair, "%.*s:%.*s", STR(a->basic_auth->username), STR(a->basic_auth->password));
     buf_put(&text, S("Basic "));
     buf_put_base64(&text, buf_str(&pair));
-    str s = arena_str(mem, buf_str(&text));
-    buf_wipe(&pair);
-    buf_wipe(&text);
-    return s;
+    return arena_str(mem, buf_str(&text));
 }
 
 static bool prepare_proxy(struct sd_client *c, struct arena *mem, struct err *err)
@@ -170,10 +166,8 @@ bool sd_client_check_status(const struct sd_client *c, const struct http_respons
 {
     if (r->status == 200)
         return true;
-    defer(buf_done) struct buf body = {.max = ERR_TEXT_BYTES};
-    buf_put_quoted(&body, str_slice(r->body, 0, BODY_SHOWN_BYTES_MAX));
     return err_set(err, ERR_INVALID,
                    "unexpected status code returned from \"%.*s\": %d; expecting 200; response "
-                   "body: %.*s",
-                   STR(c->shown), r->status, STR(buf_str(&body)));
+                   "body: \"%.*s\"",
+                   STR(c->shown), r->status, STR(str_slice(r->body, 0, BODY_SHOWN_BYTES_MAX)));
 }

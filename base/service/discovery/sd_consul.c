@@ -133,7 +133,7 @@ static str path_of(struct consul_poll *p, struct arena *mem)
     dur_ns wait = item->owner->base.opt.wait;
     if (!item->datacenter)
         return S("/v1/agent/self");
-    struct buf path = {0};
+    struct buf path = {.mem = mem};
     if (is_names(p))
         buf_put(&path, S("/v1/catalog/services?dc="));
     else
@@ -144,9 +144,7 @@ static str path_of(struct consul_poll *p, struct arena *mem)
         wait = WAIT_DEFAULT;
     buf_printf(&path, "&index=%lld&wait=%llds", (long long)p->index,
                (long long)(wait / DUR_SECONDS(1)));
-    str s = arena_str(mem, buf_str(&path));
-    buf_done(&path);
-    return s;
+    return buf_str(&path);
 }
 
 static void log_failure(struct consul_poll *p, const struct err *err)
@@ -185,12 +183,11 @@ static int64_t next_index(const struct consul_poll *p, const struct http_respons
 
 static bool read_datacenter(struct consul_item *item, str body, struct err *err)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     const json *agent = json_parse(body, false, &mem, err);
     const json *config = json_get_nocase(agent, S("Config"));
     if (agent)
         item->datacenter = mem_dup(json_str(json_get_nocase(config, S("Datacenter"))));
-    arena_done(&mem);
     return agent || err_wrap(err, "cannot unmarshal agent info");
 }
 
@@ -205,13 +202,12 @@ static bool is_filtered_by_acls(const struct http_response *r)
 
 static bool read_names(struct consul_item *item, const struct http_response *r, struct err *err)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct str_list names;
     bool ok = consul_names_parse(r->body, item->conf, &mem, &names, err);
     // A filtered catalog is usual, and no error. The polls for the nodes show what is really gone.
     if (ok && (names.count || !is_filtered_by_acls(r)))
         update_services(item, &names);
-    arena_done(&mem);
     return ok;
 }
 
@@ -292,7 +288,7 @@ static void poll_start(void *owner)
     struct consul_poll *p = owner;
     struct sd_consul *sd = p->item->owner;
     const struct consul_sd_conf *c = p->item->conf;
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     str path = path_of(p, &mem);
     struct http_request request = {
         .url = arena_printf(&mem, "%.*s%.*s", STR(c->client.url), STR(path)),
@@ -305,7 +301,6 @@ static void poll_start(void *owner)
     p->started = env_mono(sd->base.env);
     sd->base.hub->stats.requests++;
     p->call = env_http(sd->base.env, &request, on_response, p);
-    arena_done(&mem);
 }
 
 // ---- the sd_kind interface ----------------------------------------------------------------------

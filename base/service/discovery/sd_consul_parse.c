@@ -84,7 +84,7 @@ static void add_map(struct label_list *l, const char *prefix, const json *map)
 
 static void add_tags(struct label_list *l, const json *tags, str separator)
 {
-    struct buf all = {0};
+    defer(buf_done) struct buf all = {0};
     buf_put(&all, separator);
     json_each (tag, tags) {
         if (all.n > separator.n)
@@ -93,7 +93,6 @@ static void add_tags(struct label_list *l, const json *tags, str separator)
     }
     buf_put(&all, separator);
     label_list_add(l, S("__meta_consul_tags"), arena_str(l->mem, buf_str(&all)));
-    buf_done(&all);
     json_each (tag, tags) {
         str name, value;
         str_cut(json_str(tag), '=', &name, &value);

@@ -55,8 +55,7 @@ struct sd_file {
 
 static struct target_file *file_get(struct sd_file *sd, size_t conf_index, str path)
 {
-    list_each (node, &sd->files) {
-        struct target_file *f = list_item(node, struct target_file, link);
+    list_each_item (struct target_file, f, &sd->files, link) {
         if (f->conf_index == conf_index && str_eq(str_c(f->path), path))
             return f;
     }
@@ -68,11 +67,10 @@ static struct target_file *file_get(struct sd_file *sd, size_t conf_index, str p
 
 static void drop_files_before(struct sd_file *sd, uint64_t round)
 {
-    list_each_safe (node, &sd->files) {
-        struct target_file *f = list_item(node, struct target_file, link);
+    list_each_item_safe (struct target_file, f, &sd->files, link) {
         if (f->round >= round)
             continue;
-        list_remove(node);
+        list_remove(&f->link);
         sd_targets_done(&f->targets);
         mem_free(f->path);
         mem_free(f);
@@ -106,8 +104,7 @@ static bool parse_file(struct target_file *f, str text, struct err *err)
 
 static bool has_file_with_targets(const struct sd_file *sd, size_t conf_index)
 {
-    list_each (node, &sd->files) {
-        const struct target_file *f = list_item(node, struct target_file, link);
+    list_each_item (const struct target_file, f, &sd->files, link) {
         if (f->conf_index == conf_index && !f->is_blank && f->targets.count)
             return true;
     }
@@ -120,8 +117,7 @@ static void review_blank_files(struct sd_file *sd, size_t conf_index)
     struct err err = ERR_INIT;
     err_set(&err, ERR_INVALID,
             "the file names none, so its last ones stay; write [] to remove them");
-    list_each (node, &sd->files) {
-        struct target_file *f = list_item(node, struct target_file, link);
+    list_each_item (struct target_file, f, &sd->files, link) {
         if (f->conf_index != conf_index || !f->is_blank)
             continue;
         if (has_others) {
@@ -190,8 +186,7 @@ static void stop(struct sd *base)
 
 static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *out)
 {
-    list_each (node, &file_of(sd)->files) {
-        const struct target_file *f = list_item(node, struct target_file, link);
+    list_each_item (const struct target_file, f, &file_of(sd)->files, link) {
         if (f->conf_index == conf_index)
             sd_targets_add_all(out, &f->targets);
     }
@@ -199,8 +194,7 @@ static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *o
 
 static bool is_pending(const struct sd *sd, size_t conf_index, const struct label_list *target)
 {
-    list_each (node, &file_of(sd)->files) {
-        const struct target_file *f = list_item(node, struct target_file, link);
+    list_each_item (const struct target_file, f, &file_of(sd)->files, link) {
         if (f->conf_index == conf_index && !f->is_read &&
             (!target || str_eq(label_list_get(target, S("__meta_filepath")), str_c(f->path))))
             return true;

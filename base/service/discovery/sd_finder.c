@@ -30,15 +30,9 @@ enum pod_filter { PODS_ALL, PODS_READY, PODS_RUNNING };
 
 static bool passes(enum pod_filter filter, const struct label_list *pod)
 {
-    switch (filter) {
-    case PODS_ALL:
-        return true;
-    case PODS_READY:
+    if (filter == PODS_READY)
         return str_eq(POD(pod, "ready"), S("true"));
-    case PODS_RUNNING:
-        return str_eq(POD(pod, "phase"), S("Running"));
-    }
-    return false;
+    return filter == PODS_ALL || str_eq(POD(pod, "phase"), S("Running"));
 }
 
 // Chooses which pods to use: the ready ones, or the running ones if none is ready. Kubernetes marks
@@ -188,9 +182,5 @@ bool sd_url_parse(str url, struct sd_url *ret)
 
 str sd_url_at(const struct sd_url *url, str address, struct arena *mem)
 {
-    struct buf text = {.mem = mem};
-    buf_put(&text, url->before);
-    buf_put(&text, address);
-    buf_put(&text, url->after);
-    return buf_str(&text);
+    return arena_printf(mem, "%.*s%.*s%.*s", STR(url->before), STR(address), STR(url->after));
 }

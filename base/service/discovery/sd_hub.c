@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The state that all discovery in a process shares, with its metrics and warnings.
+#include "base/metrics/metric_table.h"
 #include "base/metrics/metrics.h"
 #include "base/service/discovery/sd.h"
 
@@ -8,29 +9,18 @@ str sd_variable(const struct sd_environment *from, const char *name)
     return from->find ? str_c(from->find(from->owner, name)) : (str){0};
 }
 
-static struct metric_family *targets_family(struct metrics *m)
-{
-    return metrics_family(m, METRIC_GAUGE, "tocsin_discovery_targets",
-                          "Targets that discovery has found", "sought", NULL, 0);
-}
-
-static struct metric_family *errors_family(struct metrics *m)
-{
-    return metrics_family(m, METRIC_COUNTER, "tocsin_discovery_errors_total",
-                          "Failed discovery requests", "", NULL, 0);
-}
-
 static void collect(void *owner)
 {
     struct sd_hub *hub = owner;
-    struct metric_family *targets = targets_family(hub->metrics);
-    metric_remove_all(targets);
-    list_each (node, &hub->yields) {
-        const struct sd_yield *y = list_item(node, struct sd_yield, link);
+    struct metric_family *targets =
+        metrics_emptied(hub->metrics, METRIC_GAUGE, "tocsin_discovery_targets", "sought",
+                        "Targets that discovery has found");
+    list_each_item (const struct sd_yield, y, &hub->yields, link)
         metric_add(metric_get(targets, &y->sought), (double)y->count);
-    }
     if (hub->stats.errors || !list_is_empty(&hub->yields))
-        metric_set(metric_get(errors_family(hub->metrics), NULL), (double)hub->stats.errors);
+        metric_set(metrics_counter(hub->metrics, "tocsin_discovery_errors_total",
+                                   "Failed discovery requests"),
+                   (double)hub->stats.errors);
 }
 
 void sd_hub_init(struct sd_hub *hub, const struct sd_environment *from, struct metrics *metrics)

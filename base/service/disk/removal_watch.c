@@ -72,8 +72,7 @@ struct removal_watch *removal_watch_new(struct env *env, str directory, struct r
     w->hooks = hooks;
     w->first_id = w->id = id;
     memcpy(w->directory, directory.p, directory.n);
-    timer_init(&w->timer, on_timer, w);
-    env_timer_after(env, &w->timer, REMOVAL_WATCH_INTERVAL);
+    env_timer_start(env, &w->timer, REMOVAL_WATCH_INTERVAL, on_timer, w);
     return w;
 }
 

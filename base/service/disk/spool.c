@@ -25,8 +25,7 @@ struct spool *spool_open(struct env *env, const struct spool_options *opt, struc
 
 static void free_segments(struct list *segments)
 {
-    list_each_safe (link, segments) {
-        struct segment *g = list_item(link, struct segment, link);
+    list_each_item_safe (struct segment, g, segments, link) {
         segment_unload(g);
         mem_free(g);
     }

@@ -156,12 +156,6 @@ void k8s_store_done(struct k8s_store *s)
     objects_clear(&s->objects);
 }
 
-static void set_text(struct buf *b, str text)
-{
-    buf_clear(b);
-    buf_put(b, text);
-}
-
 // ---- lists -------------------------------------------------------------------------------------
 
 static bool read_page(struct k8s_store *s, str body, struct err *err)
@@ -180,14 +174,13 @@ static bool read_page(struct k8s_store *s, str body, struct err *err)
         if (!objects_put(s, &s->listed, item, err))
             return false;
     }
-    set_text(&s->next_page, next);
+    buf_set(&s->next_page, next);
     if (next.n)
         return true;
     objects_clear(&s->objects);
-    s->objects = s->listed;
-    s->listed = (struct k8s_objects){0};
+    s->objects = take(&s->listed);
     s->changes++;
-    set_text(&s->version, version);
+    buf_set(&s->version, version);
     return true;
 }
 
@@ -223,7 +216,7 @@ static bool read_event(struct k8s_store *s, struct err *err)
         return err_set(err, ERR_SYNTAX, "an event of the unknown type \"%.*s\"", STR(type));
     }
     if (version.n)
-        set_text(&s->version, version);
+        buf_set(&s->version, version);
     s->events++;
     return true;
 }

@@ -62,10 +62,8 @@ static void notify_readers(struct k8s_watch *w)
         return;
     w->is_ready = true;
     w->notified_changes = w->store.changes;
-    list_each (node, &w->readers) {
-        struct k8s_reader *r = list_item(node, struct k8s_reader, link);
+    list_each_item (struct k8s_reader, r, &w->readers, link)
         r->on_change(r->owner);
-    }
 }
 
 // ---- failures ----------------------------------------------------------------------------------
@@ -268,8 +266,7 @@ static struct k8s_watch *watch_get(struct sd_hub *hub, const struct k8s_query *q
     defer(buf_done) struct buf url = {0};
     put_url(&url, q);
     uint64_t identity = hash_seeded(sd_client_identity(q->client), buf_str(&url));
-    list_each (node, &hub->watches) {
-        struct k8s_watch *w = list_item(node, struct k8s_watch, link);
+    list_each_item (struct k8s_watch, w, &hub->watches, link) {
         if (w->identity == identity)
             return w;
     }
@@ -280,8 +277,7 @@ static struct k8s_watch *watch_get(struct sd_hub *hub, const struct k8s_query *q
     w->store.seed = env_random(w->env);
     list_init(&w->readers);
     list_append(&hub->watches, &w->link);
-    timer_init(&w->timer, send_request, w);
-    env_timer_after(w->env, &w->timer, 0);
+    env_timer_start(w->env, &w->timer, 0, send_request, w);
     return w;
 }
 
