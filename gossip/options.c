@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cluster's options: defaults, validation, and the name and addresses that follow from them.
 #include "base/core/alloc.h"
-#include "base/text/unicode.h"
 #include "gossip/cluster_internal.h"
 #include "gossip/membership/advertise.h"
 
@@ -62,20 +61,14 @@ static bool check_durations(const struct cluster_options *o, struct err *err)
     return true;
 }
 
-static bool reject_label(str label, struct err *err)
-{
-    defer(buf_done) struct buf quoted = {.max = ERR_TEXT_BYTES};
-    buf_put_quoted(&quoted, label);
-    return err_set(err, ERR_INVALID, "create memberlist: could not use %.*s as a label: too long",
-                   STR(buf_str(&quoted)));
-}
-
 bool options_take(struct cluster *c, const struct cluster_options *o, struct err *err)
 {
     if (!check_durations(o, err))
         return false;
     if (o->label.n > CLUSTER_LABEL_BYTES_MAX)
-        return reject_label(o->label, err);
+        return err_set(err, ERR_INVALID,
+                       "create memberlist: could not use \"%.*s\" as a label: too long",
+                       STR(o->label));
     if (o->peer_name.n > CLUSTER_NAME_BYTES_MAX)
         return err_set(err, ERR_INVALID, "peer name is too long: %zu > %d", o->peer_name.n,
                        CLUSTER_NAME_BYTES_MAX);
@@ -87,20 +80,15 @@ bool options_take(struct cluster *c, const struct cluster_options *o, struct err
     c->options.label = arena_str(&c->mem, o->label);
     c->options.peer_name =
         o->peer_name.n ? arena_str(&c->mem, o->peer_name) : new_ulid(c->env, &c->mem);
-    struct cluster_interface *own =
-        arena_array(&c->mem, struct cluster_interface, o->interface_count);
-    for (size_t i = 0; i < o->interface_count; i++)
-        own[i] = o->interfaces[i];
-    c->options.interfaces = own;
+    c->options.interfaces = arena_copy(&c->mem, o->interfaces, o->interface_count);
     return true;
 }
 
 static void warn_unparsable(const struct cluster *c, const char *which, str host)
 {
-    defer(buf_done) struct buf text = {0};
-    buf_printf(&text, "couldn't deduce an advertise address: failed to parse %s addr '%.*s'", which,
+    log_printf(&c->log, LOG_WARN, LOG_WHERE,
+               "couldn't deduce an advertise address: failed to parse %s addr '%.*s'", which,
                STR(host));
-    log_write(&c->log, LOG_WARN, LOG_WHERE, buf_str(&text), LOG_ATTRS());
 }
 
 // If the host is not an IP address, the node listens on all interfaces, as upstream does.
@@ -158,9 +146,7 @@ bool advertise_find(struct cluster *c, str bind_host, struct addr *bind, struct 
     bool may_be_public = o->allow_insecure_public_advertise;
     if (advertise_discover(o->interfaces, o->interface_count, false, ret) ||
         (may_be_public && advertise_discover(o->interfaces, o->interface_count, true, ret))) {
-        defer(buf_done) struct buf ip = {0};
-        buf_put_ip(&ip, ret);
-        log_info(&c->log, "setting advertise address explicitly", LOG_STR("addr", buf_str(&ip)));
+        log_info(&c->log, "setting advertise address explicitly", LOG_C("addr", ip_text(ret).c));
         return true;
     }
     log_warn(&c->log, "couldn't deduce an advertise address",
@@ -189,10 +175,8 @@ void advertise_warn(struct cluster *c, const struct addr *advertise)
     if (!discovery_has_remote_peer(c) ||
         (!addr_is_unspecified(advertise) && !addr_is_loopback(advertise)))
         return;
-    defer(buf_done) struct buf addr = {0};
-    buf_put_ip(&addr, advertise);
     log_warn(&c->log, "this node advertises itself on an unroutable address",
-             LOG_STR("addr", buf_str(&addr)));
+             LOG_C("addr", ip_text(advertise).c));
     log_warn(&c->log, "this node will be unreachable in the cluster");
     log_warn(&c->log,
              "provide --cluster.advertise-address with an address that the other peers can reach");

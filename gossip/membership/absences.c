@@ -59,19 +59,12 @@ static bool failed_after_losing_name(const struct cluster *c, const struct addr 
     return false;
 }
 
-static str addr_text(const struct addr *a, struct arena *mem)
-{
-    struct buf text = {.mem = mem};
-    buf_put_addr(&text, a);
-    return buf_str(&text);
-}
-
 // The title has the configured host name, unless several peers share that name.
 static struct cluster_absent absent_at(const struct cluster *c, const struct addr *a, mono_ns since,
                                        enum cluster_absence cause, struct arena *mem)
 {
     const struct discovery *p = &c->discovery;
-    str address = addr_text(a, mem), title = address;
+    str address = arena_str(mem, str_c(addr_text(a).c)), title = address;
     for (size_t i = 0; i < p->hosts.count; i++) {
         const struct peer_host *h = p->hosts.items[i];
         if (h->addr_count == 1 && addr_eq(&h->addrs[0], a))
@@ -97,8 +90,7 @@ static struct cluster_absent *list_absent(const struct cluster *c, struct arena 
                                                 list_length(&p->failed) + p->hosts.count +
                                                     p->search_count + MISTAKES_MAX + VACANCIES_MAX);
     size_t count = 0;
-    list_each (node, &p->failed) {
-        const struct failed_peer *f = list_item(node, struct failed_peer, link);
+    list_each_item (const struct failed_peer, f, &p->failed, link) {
         if (!failed_after_losing_name(c, &f->addr) && !mistakes_explain(c, &f->addr))
             absent[count++] = absent_at(c, &f->addr, f->since, ABSENT_UNREACHABLE, mem);
     }

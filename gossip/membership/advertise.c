@@ -11,14 +11,10 @@ bool advertise_split(str text, str *ret_host, uint16_t *ret_port, struct err *er
     uint64_t port;
     if (!hostport_split(text, &host, &port_text, err))
         return false;
-    if (!str_to_u64(port_text, &port)) {
-        err_set(err, ERR_INVALID,
-                "address %.*s: invalid port: strconv.Atoi: parsing \"%.*s\": invalid syntax",
-                STR(text), STR(port_text));
-        return err_refine(err, ERR_DETAIL_PORT);
-    }
-    if (port > UINT16_MAX) {
-        err_set(err, ERR_INVALID, "address %.*s: invalid port: out of range", STR(text));
+    bool is_number = str_to_u64(port_text, &port);
+    if (!is_number || port > UINT16_MAX) {
+        err_set(err, ERR_INVALID, "address %.*s: invalid port: %s", STR(text),
+                is_number ? "out of range" : "not a number");
         return err_refine(err, ERR_DETAIL_PORT);
     }
     *ret_host = host;
@@ -50,22 +46,12 @@ static const struct network PRIVATE[] = {
     {"2001::", 16},      {"2002::", 16},      {"fc00::", 7},           {"fe80::", 10},
 };
 
-static bool network_has(const struct network *n, const struct addr *a)
-{
-    struct addr base = {0};
-    addr_parse_ip(str_c(n->ip), &base);
-    if (base.ip_bytes != a->ip_bytes)
-        return false;
-    size_t whole = n->bits / 8;
-    uint8_t mask = (uint8_t)(0xff00u >> n->bits % 8);
-    return memcmp(base.ip, a->ip, whole) == 0 &&
-           (mask == 0 || (base.ip[whole] & mask) == (a->ip[whole] & mask));
-}
-
 static bool is_in(const struct network *networks, size_t count, const struct addr *a)
 {
     for (size_t i = 0; i < count; i++) {
-        if (network_has(&networks[i], a))
+        struct addr base = {0};
+        addr_parse_ip(str_c(networks[i].ip), &base);
+        if (addr_is_in_network(a, &base, networks[i].bits))
             return true;
     }
     return false;

@@ -5,11 +5,6 @@
 #include "base/core/hash.h"
 #include "base/core/invariant.h"
 
-static bool member_has_name(const void *item, const void *key)
-{
-    return str_eq(((const struct member *)item)->name, *(const str *)key);
-}
-
 void members_init(struct members *m, uint64_t seed)
 {
     *m = (struct members){.seed = seed};
@@ -35,7 +30,7 @@ void members_done(struct members *m)
 
 struct member *members_find(const struct members *m, str name)
 {
-    return map_find(&m->by_name, hash_seeded(m->seed, name), member_has_name, &name);
+    return map_find(&m->by_name, hash_seeded(m->seed, name), map_eq_str, &name);
 }
 
 struct addr_and_state {

@@ -62,10 +62,8 @@ static struct mistake *note(struct cluster *c, enum cluster_absence cause, const
 
 static void confirm(struct cluster *c, struct mistake *x)
 {
-    defer(buf_done) struct buf addr = {0};
-    buf_put_addr(&addr, &x->addr);
     if (!x->confirmed_at)
-        log_warn(&c->log, "A peer cannot stay in the cluster", LOG_STR("addr", buf_str(&addr)),
+        log_warn(&c->log, "A peer cannot stay in the cluster", LOG_C("addr", addr_text(&x->addr).c),
                  LOG_C("advice", cluster_absence_advice(x->cause)));
     x->confirmed_at = x->seen_at = env_mono(c->env);
 }

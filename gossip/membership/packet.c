@@ -115,26 +115,29 @@ void message_put(struct buf *out, enum msg_type type, const void *msg)
     msgpack_put_struct(out, message_struct(type), msg);
 }
 
+static enum scan_result scan_failed(const struct cursor *c, struct err *err)
+{
+    return c->is_short ? SCAN_MORE : scan_fail(err, ERR_SYNTAX, "msgpack decode error");
+}
+
 enum scan_result message_scan(enum msg_type type, str body, void *ret_msg, struct arena *mem,
                               struct err *err)
 {
     struct cursor c = cursor_from(body);
     msgpack_read_struct(&c, message_struct(type), ret_msg, mem);
-    if (!c.failed)
-        return SCAN_COMPLETE;
-    if (c.is_short)
-        return SCAN_MORE;
-    err_set(err, ERR_SYNTAX, "msgpack decode error");
-    return SCAN_BAD;
+    return c.failed ? scan_failed(&c, err) : SCAN_COMPLETE;
+}
+
+// For input that cannot grow, where SCAN_MORE is an error too.
+static bool is_complete(enum scan_result result, const char *if_short, struct err *err)
+{
+    return result == SCAN_MORE ? err_set(err, ERR_SYNTAX, "%s", if_short) : result == SCAN_COMPLETE;
 }
 
 bool message_decode(enum msg_type type, str body, void *ret_msg, struct arena *mem, struct err *err)
 {
-    struct cursor c = cursor_from(body);
-    msgpack_read_struct(&c, message_struct(type), ret_msg, mem);
-    if (c.failed)
-        return err_set(err, ERR_SYNTAX, "msgpack decode error%s", c.is_short ? ": EOF" : "");
-    return true;
+    return is_complete(message_scan(type, body, ret_msg, mem, err), "msgpack decode error: EOF",
+                       err);
 }
 
 // ---- compound ------------------------------------------------------------------------------
@@ -264,10 +267,8 @@ enum scan_result compress_scan(str body, struct arena *mem, str *ret_lzw, struct
 {
     struct msg_compress msg;
     enum scan_result result = message_scan(MSG_COMPRESS, body, &msg, mem, err);
-    if (result == SCAN_COMPLETE && msg.algo != 0) {
-        err_set(err, ERR_UNSUPPORTED, "cannot decompress unknown algorithm %d", msg.algo);
-        return SCAN_BAD;
-    }
+    if (result == SCAN_COMPLETE && msg.algo != 0)
+        return scan_fail(err, ERR_UNSUPPORTED, "cannot decompress unknown algorithm %d", msg.algo);
     if (result == SCAN_COMPLETE)
         *ret_lzw = msg.buf;
     return result;
@@ -276,14 +277,8 @@ enum scan_result compress_scan(str body, struct arena *mem, str *ret_lzw, struct
 bool decompress(str body, size_t bytes_max, struct arena *mem, struct buf *out, struct err *err)
 {
     str lzw = S("");
-    switch (compress_scan(body, mem, &lzw, err)) {
-    case SCAN_MORE:
-        return err_set(err, ERR_SYNTAX, "msgpack decode error: EOF");
-    case SCAN_BAD:
+    if (!is_complete(compress_scan(body, mem, &lzw, err), "msgpack decode error: EOF", err))
         return false;
-    case SCAN_COMPLETE:
-        break;
-    }
     out->max = bytes_max;
     if (!lzw_decode(lzw, out, err))
         return false;
@@ -318,14 +313,6 @@ bool packet_open(str packet, str label, str *ret_message, struct err *err)
 }
 
 // ---- push/pull -----------------------------------------------------------------------------
-
-static enum scan_result scan_failed(const struct cursor *c, struct err *err)
-{
-    if (c->is_short)
-        return SCAN_MORE;
-    err_set(err, ERR_SYNTAX, "msgpack decode error");
-    return SCAN_BAD;
-}
 
 static bool header_is_valid(const struct msg_pushpull *h, struct err *err)
 {
@@ -362,14 +349,8 @@ enum scan_result pushpull_scan(struct pushpull_scan *scan, str body, struct err 
 bool pushpull_decode(str body, struct arena *mem, struct pushpull *ret, struct err *err)
 {
     struct pushpull_scan scan = {0};
-    switch (pushpull_scan(&scan, body, err)) {
-    case SCAN_BAD:
+    if (!is_complete(pushpull_scan(&scan, body, err), "unexpected EOF", err))
         return false;
-    case SCAN_MORE:
-        return err_set(err, ERR_SYNTAX, "unexpected EOF");
-    case SCAN_COMPLETE:
-        break;
-    }
     struct cursor c = cursor_from(body);
     struct msg_pushpull header;
     msgpack_read_struct(&c, message_struct(MSG_PUSHPULL), &header, mem);
@@ -399,10 +380,9 @@ enum scan_result user_scan(str body, str *ret_message, struct err *err)
     msgpack_read_struct(&c, message_struct(MSG_USER), &header, &mem);
     if (c.failed)
         return scan_failed(&c, err);
-    if (header.user_msg_len < 0 || header.user_msg_len > (int64_t)STREAM_BYTES_MAX) {
-        err_set(err, ERR_LIMIT, "invalid user message length %lld", (long long)header.user_msg_len);
-        return SCAN_BAD;
-    }
+    if (header.user_msg_len < 0 || header.user_msg_len > (int64_t)STREAM_BYTES_MAX)
+        return scan_fail(err, ERR_LIMIT, "invalid user message length %lld",
+                         (long long)header.user_msg_len);
     if (cursor_left(&c) < (size_t)header.user_msg_len)
         return SCAN_MORE;
     *ret_message = cursor_bytes(&c, (size_t)header.user_msg_len);

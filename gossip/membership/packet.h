@@ -141,6 +141,8 @@ bool message_decode(enum msg_type type, str body, void *ret_msg, struct arena *m
 
 enum scan_result { SCAN_MORE, SCAN_COMPLETE, SCAN_BAD };
 
+#define scan_fail(err, ...) (err_set(err, __VA_ARGS__), SCAN_BAD) // takes the arguments of err_set
+
 // Like message_decode, for a body that arrives in pieces. Returns SCAN_MORE until it is complete.
 enum scan_result message_scan(enum msg_type type, str body, void *ret_msg, struct arena *mem,
                               struct err *err);

@@ -30,19 +30,34 @@ static void probe_end(struct swim *s)
 {
     struct probe *p = &s->probe;
     env_timer_cancel(s->env, &p->timer);
-    session_cancel(p->tcp);
-    p->tcp = NULL;
+    session_cancel(take(&p->tcp));
     p->target = NULL;
 }
 
-static void relay_drop(struct swim *s, struct list *node);
+// A ping on behalf of another member.
+struct relay {
+    struct list link;
+    struct swim *swim;
+    uint32_t seq_no; // the sequence number of the relayed ping
+    struct addr requester;
+    uint32_t requester_seq_no;
+    bool wants_nack;
+    struct timer timer; // fires if no ack arrives in time
+};
+
+static void relay_drop(struct swim *s, struct relay *r)
+{
+    env_timer_cancel(s->env, &r->timer);
+    list_remove(&r->link);
+    mem_free(r);
+}
 
 void probe_stop(struct swim *s)
 {
     env_timer_cancel(s->env, &s->probe_ticker);
     probe_end(s);
-    while (!list_is_empty(&s->relays))
-        relay_drop(s, s->relays.next);
+    list_each_item_safe (struct relay, r, &s->relays, link)
+        relay_drop(s, r);
 }
 
 void probe_forget(struct swim *s, const struct member *m)
@@ -71,6 +86,14 @@ static struct member *probe_next_target(struct swim *s)
 
 static void probe_begin(struct swim *s, struct member *target);
 
+static void probe_next(struct swim *s)
+{
+    s->is_probe_due = false;
+    struct member *target = probe_next_target(s);
+    if (target)
+        probe_begin(s, target);
+}
+
 // Ticks stay on a fixed schedule. If ticks occur while a probe is under way, one more probe starts
 // when that one ends.
 static void probe_tick(void *owner)
@@ -82,58 +105,52 @@ static void probe_tick(void *owner)
         s->next_probe_tick = add_saturated(
             s->next_probe_tick, MAX(1, (now - s->next_probe_tick) / interval) * interval);
     env_timer_set(s->env, &s->probe_ticker, s->next_probe_tick);
-    if (s->probe.target) {
+    if (s->probe.target)
         s->is_probe_due = true;
-        return;
-    }
-    s->is_probe_due = false;
-    struct member *target = probe_next_target(s);
-    if (target)
-        probe_begin(s, target);
+    else
+        probe_next(s);
 }
 
 static void probe_finish(struct swim *s)
 {
     probe_end(s);
-    if (!s->is_probe_due)
-        return;
-    s->is_probe_due = false;
-    struct member *target = probe_next_target(s);
-    if (target)
-        probe_begin(s, target);
+    if (s->is_probe_due)
+        probe_next(s);
 }
 
 // ---- a probe -------------------------------------------------------------------------------
 
-static void put_ping(struct swim *s, struct buf *out, str node, uint32_t seq_no)
+void swim_put_ping(struct swim *s, struct buf *out, str node, uint32_t seq_no)
 {
     struct addr self = s->self->addr;
     message_put(out, MSG_PING,
                 &(struct msg_ping){seq_no, node, addr_bytes(&self), self.port, s->self->name});
 }
 
+// Sends a packet with a ping and one more message, which consists of `head` and `tail`.
+static void send_ping_with(struct swim *s, const struct member *to, uint32_t seq_no, str head,
+                           str tail)
+{
+    defer(buf_done) struct buf ping = {0}, compound = {0};
+    defer(parts_done) struct parts parts = {0};
+    swim_put_ping(s, &ping, to->name, seq_no);
+    parts_add(&parts, buf_str(&ping), S(""));
+    parts_add(&parts, head, tail);
+    parts_put_compound(&parts, &compound);
+    swim_send_packet(s, &to->addr, buf_str(&compound), member_speaks_crc(to));
+}
+
 void probe_remind(struct swim *s, const struct member *suspect, uint32_t seq_no)
 {
-    defer(buf_done) struct buf ping = {0}, suspicion = {0}, compound = {0};
-    defer(parts_done) struct parts parts = {0};
-    put_ping(s, &ping, suspect->name, seq_no);
+    defer(buf_done) struct buf suspicion = {0};
     message_put(&suspicion, MSG_SUSPECT,
                 &(struct msg_suspect){suspect->incarnation, suspect->name, s->self->name});
-    parts_add(&parts, buf_str(&ping), S(""));
-    parts_add(&parts, buf_str(&suspicion), S(""));
-    parts_put_compound(&parts, &compound);
-    swim_send_packet(s, &suspect->addr, buf_str(&compound), member_speaks_crc(suspect));
+    send_ping_with(s, suspect, seq_no, buf_str(&suspicion), S(""));
 }
 
 void swim_send_acked(struct swim *s, const struct member *to, str update, uint32_t seq_no)
 {
-    defer(buf_done) struct buf ping = {0}, compound = {0};
-    defer(parts_done) struct parts parts = {0};
-    put_ping(s, &ping, to->name, seq_no);
-    parts_add(&parts, buf_str(&ping), S(""));
-    parts_add(&parts, S("\x08"), update);
-    parts_put_compound(&parts, &compound);
-    swim_send_packet(s, &to->addr, buf_str(&compound), member_speaks_crc(to));
+    send_ping_with(s, to, seq_no, S("\x08"), update);
     s->user_sent++;
     s->user_sent_bytes += update.n;
 }
@@ -153,7 +170,7 @@ static void probe_begin(struct swim *s, struct member *target)
     };
     if (target->state == MEMBER_ALIVE) {
         defer(buf_done) struct buf ping = {0};
-        put_ping(s, &ping, target->name, p->seq_no);
+        swim_put_ping(s, &ping, target->name, p->seq_no);
         swim_send(s, &target->addr, target, buf_str(&ping));
     } else {
         probe_remind(s, target, p->seq_no);
@@ -292,25 +309,6 @@ void probe_on_ping(struct swim *s, const struct addr *from, str body)
     send_ack(s, &to, ping.seq_no);
 }
 
-// A ping on behalf of another member.
-struct relay {
-    struct list link;
-    struct swim *swim;
-    uint32_t seq_no; // the sequence number of the relayed ping
-    struct addr requester;
-    uint32_t requester_seq_no;
-    bool wants_nack;
-    struct timer timer; // fires if no ack arrives in time
-};
-
-static void relay_drop(struct swim *s, struct list *node)
-{
-    struct relay *r = list_item(node, struct relay, link);
-    env_timer_cancel(s->env, &r->timer);
-    list_remove(&r->link);
-    mem_free(r);
-}
-
 static void relay_expired(void *owner)
 {
     struct relay *r = owner;
@@ -320,7 +318,7 @@ static void relay_expired(void *owner)
         message_put(&nack, MSG_NACK, &(struct msg_nack){r->requester_seq_no});
         swim_send(s, &r->requester, members_find_addr(&s->members, &r->requester), buf_str(&nack));
     }
-    relay_drop(s, &r->link);
+    relay_drop(s, r);
 }
 
 void probe_on_indirect_ping(struct swim *s, const struct addr *from, str body)
@@ -342,10 +340,9 @@ void probe_on_indirect_ping(struct swim *s, const struct addr *from, str body)
         .wants_nack = msg.nack,
     };
     list_append(&s->relays, &r->link);
-    timer_init(&r->timer, relay_expired, r);
-    env_timer_after(s->env, &r->timer, s->options.probe_timeout);
+    env_timer_start(s->env, &r->timer, s->options.probe_timeout, relay_expired, r);
     defer(buf_done) struct buf ping = {0};
-    put_ping(s, &ping, msg.node, r->seq_no);
+    swim_put_ping(s, &ping, msg.node, r->seq_no);
     swim_send(s, &target, members_find(&s->members, msg.node), buf_str(&ping));
 }
 
@@ -361,12 +358,11 @@ void probe_on_ack(struct swim *s, uint32_t seq_no)
         probe_finish(s);
         return;
     }
-    list_each_safe (node, &s->relays) {
-        struct relay *r = list_item(node, struct relay, link);
+    list_each_item_safe (struct relay, r, &s->relays, link) {
         if (r->seq_no != seq_no)
             continue;
         send_ack(s, &r->requester, r->requester_seq_no);
-        relay_drop(s, node);
+        relay_drop(s, r);
         return;
     }
     s->ops->on_ack(s->owner, seq_no);

@@ -81,16 +81,9 @@ void pushpull_wanted(struct swim *s, struct member *m)
 // the suspicion when packets get lost.
 static bool wants_exchange(const struct member *m, mono_ns now)
 {
-    switch (m->state) {
-    case MEMBER_ALIVE:
-        return m->wants_sync;
-    case MEMBER_SUSPECT:
+    if (m->state == MEMBER_SUSPECT)
         return now - m->state_change >= SUSPECT_PATIENCE;
-    case MEMBER_DEAD:
-    case MEMBER_LEFT:
-        return false;
-    }
-    return false;
+    return m->state == MEMBER_ALIVE && m->wants_sync;
 }
 
 // Suspect members are pinged at every tick, so that a few lost packets do not make a member dead.

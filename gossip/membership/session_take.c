@@ -13,10 +13,8 @@
 void session_reject(struct session *n, const struct err *err)
 {
     struct swim *s = n->swim;
-    defer(buf_done) struct buf from = {0};
-    buf_put_addr(&from, &n->peer);
     s->streams_rejected++;
-    log_debug(&s->log, "Cannot read stream", LOG_STR("from", buf_str(&from)), LOG_ERR(err));
+    log_debug(&s->log, "Cannot read stream", LOG_C("from", addr_text(&n->peer).c), LOG_ERR(err));
     session_end(n, err);
 }
 
@@ -134,9 +132,7 @@ static bool is_link(const struct session *n)
 static void hand_over_link(struct session *n)
 {
     struct swim *s = n->swim;
-    struct stream *stream = n->stream;
-    n->stream = NULL;
-    s->ops->on_link(s->owner, stream, &n->peer, str_skip(buf_str(&n->in), 1));
+    s->ops->on_link(s->owner, take(&n->stream), &n->peer, str_skip(buf_str(&n->in), 1));
     session_end(n, NULL);
 }
 
@@ -172,21 +168,18 @@ static enum scan_result take_response(struct session *n, struct incoming_message
     enum scan_result result;
     if (m->type == MSG_ERR) {
         result = read_struct(m, &remote, err);
-        if (result == SCAN_COMPLETE) {
-            err_set(err, ERR_INVALID, "remote error: %.*s", STR(remote.error));
-            result = SCAN_BAD;
-        }
+        if (result == SCAN_COMPLETE)
+            return scan_fail(err, ERR_INVALID, "remote error: %.*s", STR(remote.error));
         return result;
     }
     if (n->kind == SESSION_PUSHPULL && m->type == MSG_PUSHPULL)
         return read_pushpull(n, m, ret_pushpull, err);
     if (n->kind == SESSION_PING && m->type == MSG_ACK) {
         result = read_struct(m, &ack, err);
-        if (result == SCAN_COMPLETE && ack.seq_no != n->seq_no) {
-            err_set(err, ERR_INVALID, "sequence number from ack (%u) doesn't match ping (%u)",
-                    ack.seq_no, n->seq_no);
-            result = SCAN_BAD;
-        }
+        if (result == SCAN_COMPLETE && ack.seq_no != n->seq_no)
+            return scan_fail(err, ERR_INVALID,
+                             "sequence number from ack (%u) doesn't match ping (%u)", ack.seq_no,
+                             n->seq_no);
         return result;
     }
     err_set(err, ERR_UNSUPPORTED, "received invalid msgType (%d)", m->type);

@@ -46,10 +46,8 @@ void suspicion_start_with(struct suspicion *s, mono_ns now, str accuser, unsigne
 
 void suspicion_clear(struct suspicion *s)
 {
-    for (size_t i = 0; i < ARRAY_LEN(s->accusers); i++) {
-        mem_free(s->accusers[i]);
-        s->accusers[i] = NULL;
-    }
+    for (size_t i = 0; i < ARRAY_LEN(s->accusers); i++)
+        mem_free(take(&s->accusers[i]));
 }
 
 bool suspicion_confirm(struct suspicion *s, str accuser)

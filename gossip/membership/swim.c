@@ -253,17 +253,13 @@ void swim_alive(struct swim *s, const struct msg_alive *a)
     member_take_alive(s, m, a, &addr);
     if (before != MEMBER_ALIVE)
         member_set_state(s, m, MEMBER_ALIVE);
-    switch (before) {
-    case MEMBER_DEAD:
-    case MEMBER_LEFT:
+    if (before == MEMBER_DEAD || before == MEMBER_LEFT) {
         member_became_alive(s, m);
         return;
-    case MEMBER_SUSPECT:
+    }
+    if (before == MEMBER_SUSPECT) {
         pushpull_wanted(s, m); // it may have missed updates while it was suspect
         s->ops->on_suspect(s->owner, m);
-        break;
-    case MEMBER_ALIVE:
-        break;
     }
     if (has_new_meta)
         s->ops->on_update(s->owner, m);
@@ -285,18 +281,14 @@ void swim_suspect(struct swim *s, const struct msg_suspect *msg)
     struct member *m = members_find(&s->members, msg->node);
     if (!m || msg->incarnation < m->incarnation || msg->from.n > NAME_BYTES_MAX)
         return;
-    switch (m->state) {
-    case MEMBER_SUSPECT:
+    if (!member_is_live(m)) // only a newer alive message changes that state
+        return;
+    if (m->state == MEMBER_SUSPECT) {
         if (suspicion_confirm(&m->suspicion, msg->from)) {
             env_timer_set(s->env, &m->suspicion_timer, suspicion_deadline(&m->suspicion));
             swim_queue(s, m->name, MSG_SUSPECT, msg);
         }
         return;
-    case MEMBER_ALIVE:
-        break;
-    case MEMBER_DEAD:
-    case MEMBER_LEFT:
-        return; // only a newer alive message changes that state
     }
     if (m == s->self) {
         log_debug(&s->log, "Refuting a suspect message", LOG_STR("from", msg->from));

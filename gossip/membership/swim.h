@@ -217,8 +217,6 @@ bool swim_merge(struct swim *s, const struct msg_state *states, size_t count, st
 
 // Counts a message that no local key decrypts, and logs that once per address and minute.
 void swim_reject_secret(struct swim *s, const struct addr *from, const struct err *err);
-// Returns the bytes that the label and encryption add to a packet.
-size_t swim_packet_overhead(const struct swim *s);
 
 void swim_on_packet(struct swim *s, const struct addr *from, str packet);
 // Sends a packet with the message, and with queued updates for that receiver in the remaining room.
@@ -239,6 +237,7 @@ void probe_on_ping(struct swim *s, const struct addr *from, str body);
 void probe_on_indirect_ping(struct swim *s, const struct addr *from, str body);
 void probe_on_ack(struct swim *s, uint32_t seq_no);
 void probe_on_nack(struct swim *s, uint32_t seq_no);
+void swim_put_ping(struct swim *s, struct buf *out, str node, uint32_t seq_no);
 
 void pushpull_init(struct swim *s);
 void pushpull_start(struct swim *s);

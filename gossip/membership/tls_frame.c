@@ -88,10 +88,8 @@ enum scan_result tls_frame_scan(str bytes, struct tls_frame *ret, size_t *ret_by
     size_t n = cursor_u32le(&c);
     if (c.failed)
         return SCAN_MORE;
-    if (n > TLS_FRAME_BYTES_MAX) {
-        err_set(err, ERR_LIMIT, "frame of %zu bytes", n);
-        return SCAN_BAD;
-    }
+    if (n > TLS_FRAME_BYTES_MAX)
+        return scan_fail(err, ERR_LIMIT, "frame of %zu bytes", n);
     if (cursor_left(&c) < n)
         return SCAN_MORE;
     *ret_bytes = 4 + n;

@@ -76,3 +76,10 @@ struct transport *transport_tls_open(struct env *env, const struct addr *bind,
                                      const struct cluster_tls *conf,
                                      const struct transport_events *events, void *owner,
                                      struct err *err);
+
+static inline bool transport_listener_failed(const char *protocol, const struct addr *at,
+                                             struct err *err)
+{
+    return err_wrap(err, "failed to start %s listener on \"%s\" port %u", protocol, ip_text(at).c,
+                    at->port);
+}

@@ -77,8 +77,7 @@ static bool out_is_to(const void *item, const void *key)
 static void out_disconnect(struct out *o)
 {
     env_timer_cancel(o->transport->env, &o->timer);
-    env_stream_close(o->transport->env, o->stream);
-    o->stream = NULL;
+    env_stream_close(o->transport->env, take(&o->stream));
     o->is_open = false;
     buf_done(&o->waiting);
 }
@@ -92,18 +91,14 @@ static void out_free(struct out *o)
     mem_free(o);
 }
 
-static void out_failed(struct out *o)
+static void out_failed(void *owner)
 {
+    struct out *o = owner;
     struct tls_transport *t = o->transport;
     t->stats.write_errors[TRANSPORT_PACKET]++;
     if (!o->is_open)
         o->retry_at = env_mono(t->env) + backoff_interval(&DIAL_BACKOFF, o->failed_dials++);
     out_disconnect(o);
-}
-
-static void out_on_timer(void *owner)
-{
-    out_failed(owner);
 }
 
 static void out_write(struct out *o, str frame)
@@ -159,7 +154,7 @@ static struct out *out_of(struct tls_transport *t, const struct addr *to)
         out_free(list_item(t->outs.next, struct out, link));
     o = mem_new(struct out);
     *o = (struct out){.transport = t, .to = *to};
-    timer_init(&o->timer, out_on_timer, o);
+    timer_init(&o->timer, out_failed, o);
     list_append(&t->outs, &o->link);
     map_insert(&t->outs_by_addr, addr_hash(t->seed, to), o);
     return o;
@@ -215,15 +210,11 @@ static void in_free(struct in *i)
     mem_free(i);
 }
 
-static void in_reject(struct in *i)
+static void in_reject(void *owner)
 {
+    struct in *i = owner;
     i->transport->stats.read_errors++;
     in_free(i);
-}
-
-static void in_on_timer(void *owner)
-{
-    in_reject(owner);
 }
 
 // Passes the connection on as a stream, with the bytes after its first frame.
@@ -307,7 +298,7 @@ static void tls_on_accept(void *owner, struct stream *stream, const struct addr 
         in_reject(list_item(t->ins.next, struct in, link));
     struct in *i = mem_new(struct in);
     *i = (struct in){.transport = t, .stream = stream, .from = *from};
-    timer_init(&i->timer, in_on_timer, i);
+    timer_init(&i->timer, in_reject, i);
     list_append(&t->ins, &i->link);
     t->in_count++;
     env_stream_events(t->env, stream, &IN_EVENTS, i);
@@ -333,14 +324,6 @@ static void tls_close(struct transport *transport)
 
 static const struct transport_ops TLS_OPS = {tls_send, tls_dial, tls_close};
 
-static void wrap_listen_error(const struct addr *bind, struct err *err)
-{
-    defer(buf_done) struct buf ip = {0};
-    buf_put_ip(&ip, bind);
-    err_wrap(err, "failed to start TLS listener on \"%.*s\" port %u", STR(buf_str(&ip)),
-             bind->port);
-}
-
 struct transport *transport_tls_open(struct env *env, const struct addr *bind,
                                      const struct cluster_tls *conf,
                                      const struct transport_events *events, void *owner,
@@ -359,7 +342,7 @@ struct transport *transport_tls_open(struct env *env, const struct addr *bind,
         err_wrap(err, "invalid TLS client config");
     else if ((t->listener = env_listen_tls(env, bind, t->server, tls_on_accept, t,
                                            &t->transport.bound, err)) == NULL)
-        wrap_listen_error(bind, err);
+        transport_listener_failed("TLS", bind, err);
     if (!t->listener) {
         tls_close(&t->transport);
         return NULL;

@@ -135,8 +135,7 @@ static void update_acknowledged(struct packet_update *u, uint64_t bit)
     struct change *change = change_of(u);
     if (change)
         change->acked_by |= bit;
-    list_each (node, &u->channel->cursors) {
-        struct peer_cursor *pc = list_item(node, struct peer_cursor, node);
+    list_each_item (struct peer_cursor, pc, &u->channel->cursors, node) {
         if (pc->peer->member->bit != bit)
             continue;
         peer_cursor_skip(pc);
@@ -150,8 +149,7 @@ static void update_acknowledged(struct packet_update *u, uint64_t bit)
 
 void acked_packets_on_ack(struct cluster *c, uint32_t seq_no)
 {
-    list_each (node, &c->replication.acked_packets.updates) {
-        struct packet_update *u = list_item(node, struct packet_update, node);
+    list_each_item (struct packet_update, u, &c->replication.acked_packets.updates, node) {
         uint32_t index = seq_no - u->first_seq_no; // wraps around for an earlier number
         if (index < SEQ_NOS) {
             update_acknowledged(u, (uint64_t)1 << index);

@@ -17,8 +17,7 @@ static void round_continue(struct cluster *c);
 static struct peer *next_peer(const struct cluster *c)
 {
     struct peer *next = NULL;
-    list_each (node, &c->replication.peers) {
-        struct peer *p = list_item(node, struct peer, node);
+    list_each_item (struct peer, p, &c->replication.peers, node) {
         if (p->anti_entropy.has_more &&
             (!next || p->anti_entropy.not_before < next->anti_entropy.not_before))
             next = p;
@@ -36,15 +35,13 @@ static void round_schedule(struct cluster *c)
 
 static void round_clear(struct anti_entropy *a)
 {
-    session_cancel(a->request);
+    session_cancel(take(&a->request));
     list_remove(&a->merged.node);
     list_remove(&a->own.waiter.node);
     buf_done(&a->own.bytes);
-    mem_free(a->local);
-    mem_free(a->remote);
+    mem_free(take(&a->local));
+    mem_free(take(&a->remote));
     a->state = ROUND_IDLE;
-    a->request = NULL;
-    a->local = a->remote = NULL;
     a->from = NULL;
     a->next_bucket = 0;
 }
@@ -219,9 +216,8 @@ void anti_entropy_forget(struct cluster *c, struct peer *p)
 
 bool anti_entropy_is_awaited(const struct cluster *c)
 {
-    list_each (node, &c->replication.peers) {
-        const struct anti_entropy_peer *peer = &list_item(node, struct peer, node)->anti_entropy;
-        if (peer->has_more && !peer->is_compared)
+    list_each_item (const struct peer, p, &c->replication.peers, node) {
+        if (p->anti_entropy.has_more && !p->anti_entropy.is_compared)
             return true;
     }
     return false;

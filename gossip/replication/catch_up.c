@@ -49,8 +49,7 @@ static bool was_paused(struct cluster *c)
 static size_t unreachable_to_query(const struct cluster *c, const struct addr **ret)
 {
     size_t count = 0;
-    list_each (node, &c->discovery.failed) {
-        const struct failed_peer *f = list_item(node, struct failed_peer, link);
+    list_each_item (const struct failed_peer, f, &c->discovery.failed, link) {
         if (f->is_unreachable)
             ret[count++ % CATCH_UP_MEMBERS_MAX] = &f->addr;
     }
@@ -97,10 +96,8 @@ static void round_end(struct cluster *c)
         u->incomplete++;
     else if (u->state == CATCH_UP_QUERYING_ALL)
         u->synced_all_at = u->started;
-    for (size_t i = 0; i < ARRAY_LEN(u->requests); i++) {
-        session_cancel(u->requests[i].session);
-        u->requests[i].session = NULL;
-    }
+    for (size_t i = 0; i < ARRAY_LEN(u->requests); i++)
+        session_cancel(take(&u->requests[i].session));
     // Large states take longer, so they are requested less often. The spacing is capped because a
     // notification may be waiting.
     dur_ns took = env_mono(c->env) - u->started;
@@ -140,8 +137,7 @@ static void round_start(struct cluster *c)
         return;
     const struct addr *queried[CATCH_UP_MEMBERS_MAX];
     size_t count = members_to_query(c, queried);
-    for (struct list *node; (node = list_take_first(&u->waiting)) != NULL;)
-        list_append(&u->running, node);
+    list_move_all(&u->running, &u->waiting);
     u->state = was_paused(c) ? CATCH_UP_QUERYING_ALL : CATCH_UP_QUERYING_AHEAD;
     u->started = env_mono(c->env);
     u->rounds++;

@@ -70,8 +70,7 @@ void change_log_trim(struct change_log *log, uint64_t first)
         buf_done(&change_log_at(log, log->first)->records);
     change_log_seal(log, first);
     if (first == log->end && log->capacity > RING_CAPACITY_KEPT) {
-        mem_free(log->ring);
-        log->ring = NULL;
+        mem_free(take(&log->ring));
         log->capacity = 0;
     }
 }

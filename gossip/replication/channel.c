@@ -55,22 +55,17 @@ struct channel *channel_find(const struct cluster *c, str key)
 
 // ---- the change log ------------------------------------------------------------------------
 
-static struct peer_cursor *cursor_at(const struct list *node)
-{
-    return list_item(node, struct peer_cursor, node);
-}
-
 void channel_schedule(struct channel *ch)
 {
-    list_each (node, &ch->cursors)
-        peer_schedule(cursor_at(node)->peer);
+    list_each_item (struct peer_cursor, cursor, &ch->cursors, node)
+        peer_schedule(cursor->peer);
 }
 
 void channel_trim(struct channel *ch)
 {
     uint64_t first = ch->log.end;
-    list_each (node, &ch->cursors)
-        first = MIN(first, cursor_at(node)->acked);
+    list_each_item (struct peer_cursor, cursor, &ch->cursors, node)
+        first = MIN(first, cursor->acked);
     change_log_trim(&ch->log, first);
 }
 
@@ -80,9 +75,9 @@ static void enforce_log_limit(struct channel *ch)
 {
     size_t bytes_max = change_log_bytes_max(ch->cluster->env->budget);
     while (change_log_bytes(&ch->log) > bytes_max) {
-        list_each (node, &ch->cursors) {
-            if (cursor_at(node)->acked == ch->log.first)
-                peer_cursor_overflow(cursor_at(node));
+        list_each_item (struct peer_cursor, cursor, &ch->cursors, node) {
+            if (cursor->acked == ch->log.first)
+                peer_cursor_overflow(cursor);
         }
         channel_trim(ch);
     }
@@ -105,8 +100,8 @@ static void log_for_packets(struct channel *ch, str records, uint64_t origin, ui
 {
     uint64_t position =
         change_log_append(&ch->log, records, origin, CHANGE_IN_PACKETS, env_mono(ch->cluster->env));
-    list_each (node, &ch->cursors) {
-        struct peer *p = cursor_at(node)->peer;
+    list_each_item (struct peer_cursor, cursor, &ch->cursors, node) {
+        struct peer *p = cursor->peer;
         bool is_origin = origin != 0 && origin == p->meta.instance;
         if (is_origin)
             receivers &= ~p->member->bit;
@@ -145,8 +140,8 @@ static bool send_in_packets(struct channel *ch, str records, uint64_t origin)
 
 static bool has_receivers(const struct channel *ch, uint64_t origin)
 {
-    list_each (node, &ch->cursors) {
-        if (origin == 0 || cursor_at(node)->peer->meta.instance != origin)
+    list_each_item (struct peer_cursor, cursor, &ch->cursors, node) {
+        if (origin == 0 || cursor->peer->meta.instance != origin)
             return true;
     }
     return false;
@@ -174,8 +169,8 @@ void channel_relay(struct channel *ch, str records, const struct channel_source 
 
 void channel_resync(struct channel *ch)
 {
-    list_each (node, &ch->cursors)
-        peer_cursor_resync(cursor_at(node));
+    list_each_item (struct peer_cursor, cursor, &ch->cursors, node)
+        peer_cursor_resync(cursor);
 }
 
 static void send_on_link(const struct channel *ch, const struct peer *p, str message)
@@ -194,9 +189,9 @@ void channel_send_message(struct channel *ch, str peer, str message)
 {
     if (!invariant(message.n <= CHANNEL_MESSAGE_BYTES_MAX))
         return;
-    list_each (node, &ch->cursors) {
-        if (is_addressed(cursor_at(node)->peer, peer))
-            send_on_link(ch, cursor_at(node)->peer, message);
+    list_each_item (struct peer_cursor, cursor, &ch->cursors, node) {
+        if (is_addressed(cursor->peer, peer))
+            send_on_link(ch, cursor->peer, message);
     }
 }
 
@@ -209,8 +204,8 @@ void channel_send_datagram(struct channel *ch, str peer, str message)
         return;
     buf_put_c(&packet, MSG_USER);
     part_put(&packet, &(struct part){ch->key, message});
-    list_each (node, &ch->cursors) {
-        struct peer *p = cursor_at(node)->peer;
+    list_each_item (struct peer_cursor, cursor, &ch->cursors, node) {
+        struct peer *p = cursor->peer;
         if (!is_addressed(p, peer))
             continue;
         swim_send_packet(ch->cluster->swim, &p->member->addr, buf_str(&packet), true);
@@ -228,8 +223,8 @@ size_t channel_peer_count(const struct channel *ch)
 
 bool channel_has_peer(const struct channel *ch, str name)
 {
-    list_each (node, &ch->cursors) {
-        if (str_eq(cursor_at(node)->peer->member->name, name))
+    list_each_item (struct peer_cursor, cursor, &ch->cursors, node) {
+        if (str_eq(cursor->peer->member->name, name))
             return true;
     }
     return false;
@@ -238,7 +233,7 @@ bool channel_has_peer(const struct channel *ch, str name)
 size_t channel_peers_ahead(const struct channel *ch)
 {
     size_t count = 0;
-    list_each (node, &ch->cursors)
-        count += str_cmp(cursor_at(node)->peer->member->name, ch->cluster->swim->self->name) < 0;
+    list_each_item (struct peer_cursor, cursor, &ch->cursors, node)
+        count += str_cmp(cursor->peer->member->name, ch->cluster->swim->self->name) < 0;
     return count;
 }

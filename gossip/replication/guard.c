@@ -68,14 +68,12 @@ bool guard_on_link(struct peer *p, const struct link *l)
 
 static void warn_of_peer(struct peer *p)
 {
-    defer(buf_done) struct buf addr = {0};
-    buf_put_addr(&addr, &p->member->addr);
     p->guard.has_warned = true;
     log_warn(&p->cluster->log,
              "Alerts and history are not shared with a peer, because the API is protected, any "
              "host can join the cluster, and the peer was not reached at an address from "
              "--cluster.peer; if it belongs to the cluster, name it there, or give gossip a key",
-             LOG_STR("peer", p->member->name), LOG_STR("addr", buf_str(&addr)));
+             LOG_STR("peer", p->member->name), LOG_C("addr", addr_text(&p->member->addr).c));
 }
 
 bool guard_poll(struct peer *p)

@@ -150,8 +150,7 @@ void merge_queue_done(struct cluster *c)
     struct merge_queue *q = &c->replication.merge_queue;
     env_timer_cancel(c->env, &q->timer);
     for (size_t i = 0; i < LANE_COUNT; i++) {
-        list_each_safe (node, &q->lanes[i]) {
-            struct merge *m = list_item(node, struct merge, node);
+        list_each_item_safe (struct merge, m, &q->lanes[i], node) {
             assert(list_is_empty(&m->waiters));
             merge_dequeue(q, m);
             mem_free(m);

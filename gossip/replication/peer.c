@@ -89,8 +89,7 @@ void peer_free(struct peer *p)
 // will be sent again.
 static struct link *detach_link(struct peer *p)
 {
-    struct link *l = p->link;
-    p->link = NULL;
+    struct link *l = take(&p->link);
     for (size_t i = 0; i < ARRAY_LEN(p->cursors); i++) {
         peer_cursor_on_link_closed(&p->cursors[i]);
         query_resend(&p->cursors[i]);
@@ -232,15 +231,9 @@ static bool keeps_own_link(const struct peer *p, const struct link_frame *hello)
 {
     if (!p->link)
         return false;
-    switch (p->link->state) {
-    case LINK_DIALLING:
-        return false;
-    case LINK_GREETING:
+    if (p->link->state == LINK_GREETING)
         return str_cmp(p->cluster->swim->self->name, p->member->name) < 0;
-    case LINK_OPEN:
-        return hello->sent_at <= p->link->last_sent_at;
-    }
-    return false;
+    return p->link->state == LINK_OPEN && hello->sent_at <= p->link->last_sent_at;
 }
 
 static void attach_link(struct peer *p, struct link *l)

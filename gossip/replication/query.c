@@ -76,8 +76,7 @@ bool channel_query(struct channel *ch, str records, struct waiter *w)
     buf_put(&q->records, records);
     list_append(&q->waiters, &w->node);
     ch->stats.queries++;
-    list_each (node, &ch->cursors) {
-        struct peer_cursor *pc = list_item(node, struct peer_cursor, node);
+    list_each_item (struct peer_cursor, pc, &ch->cursors, node) {
         pc->query = (struct cursor_query){.state = QUERY_DUE,
                                           .is_awaited = peer_is_responsive(pc->peer),
                                           .merged = {.on_done = on_response_merged, .owner = pc}};

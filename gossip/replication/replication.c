@@ -4,11 +4,6 @@
 #include "base/core/alloc.h"
 #include "gossip/cluster_internal.h"
 
-static struct peer *peer_at(const struct list *node)
-{
-    return list_item(node, struct peer, node);
-}
-
 // ---- lifecycle ----------------------------------------------------------------------------------
 
 void replication_init(struct cluster *c)
@@ -29,8 +24,8 @@ void replication_done(struct cluster *c)
     anti_entropy_done(c);
     state_writer_done(c);
     acked_packets_done(c);
-    list_each_safe (node, &r->peers)
-        peer_free(peer_at(node));
+    list_each_item_safe (struct peer, p, &r->peers, node)
+        peer_free(p);
     links_done(&r->links);
     merge_queue_done(c);
     for (size_t i = 0; i < r->channel_count; i++) {
@@ -57,17 +52,17 @@ void replication_advertise(struct cluster *c)
 
 void replication_update_peers(struct cluster *c)
 {
-    list_each (node, &c->replication.peers)
-        peer_update(peer_at(node), peer_at(node)->meta);
+    list_each_item (struct peer, p, &c->replication.peers, node)
+        peer_update(p, p->meta);
 }
 
 // ---- leaving -------------------------------------------------------------------------------
 
 static bool any_cursor(const struct cluster *c, bool (*matches)(const struct peer_cursor *))
 {
-    list_each (node, &c->replication.peers) {
+    list_each_item (struct peer, p, &c->replication.peers, node) {
         for (size_t i = 0; i < c->replication.channel_count; i++) {
-            if (matches(&peer_at(node)->cursors[i]))
+            if (matches(&p->cursors[i]))
                 return true;
         }
     }

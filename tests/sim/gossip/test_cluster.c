@@ -144,8 +144,7 @@ static void options_that_cannot_be(void **state)
     o = good, o.bind_addr = S("9094");
     check_refused(env, o, "invalid listen address: address 9094: missing port in address");
     o = good, o.bind_addr = S("10.0.0.1:x");
-    check_refused(env, o,
-                  "address 10.0.0.1:x: invalid port: strconv.Atoi: parsing \"x\": invalid syntax");
+    check_refused(env, o, "address 10.0.0.1:x: invalid port: not a number");
     o = good, o.advertise_addr = S("10.0.0.1");
     check_refused(env, o, "invalid advertise address: address 10.0.0.1: missing port in address");
     o = good, o.advertise_addr = S("host:9094");

@@ -479,7 +479,7 @@ static void host_and_port(void **state)
         {"a:b:1", NULL, 0, "address a:b:1: too many colons in address"},
         {"[a:1", NULL, 0, "address [a:1: missing ']' in address"},
         {"[a]", NULL, 0, "address [a]: missing port in address"},
-        {"a:x", NULL, 0, "address a:x: invalid port: strconv.Atoi: parsing \"x\": invalid syntax"},
+        {"a:x", NULL, 0, "address a:x: invalid port: not a number"},
         {"", NULL, 0, "missing port in address"},
     };
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
