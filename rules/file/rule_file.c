@@ -73,12 +73,11 @@ static uint32_t find_lost_groups(const struct rule_document *doc)
 // a document, a group or a rule, and may be NULL. A forgotten dash repeats the keys of a rule.
 static const struct yaml_member *find_repeat_in(const struct yaml_node *mapping)
 {
-    str keys[] = {S("groups"), S("rules"), S("alert"), S("record"), S("expr")};
     for (size_t i = 0; mapping && mapping->kind == YAML_MAPPING && i < mapping->count; i++) {
         const struct yaml_member *m = &mapping->members[i];
         bool has_content = m->value->kind == YAML_SCALAR || m->value->count > 0;
         if (m->repeat_line && has_content &&
-            str_list_has((struct str_list){keys, ARRAY_LEN(keys)}, m->key->text))
+            str_is_one_of(m->key->text, "groups rules alert record expr"))
             return m;
     }
     return NULL;
@@ -156,16 +155,6 @@ static bool is_duplicate(struct map *groups, struct group_conf *g)
     return false;
 }
 
-// Makes room for `count` more groups. Existing groups may move.
-static void reserve_groups(struct reader *r, size_t count)
-{
-    struct rule_files *out = r->out;
-    size_t wanted = out->group_count + count;
-    if (wanted > r->group_cap)
-        out->groups = vec_grow(&out->mem, out->groups, out->group_count, &r->group_cap, wanted,
-                               sizeof(*out->groups));
-}
-
 // Builds a group and appends it to r->out. `known` holds the file's earlier groups. Fails only if
 // the group cannot be built at all; validation problems go to r->problems.
 static bool add_group(struct reader *r, const struct group_source *source, str shown_file,
@@ -200,7 +189,11 @@ static void read_file(struct reader *r, const struct rule_file_text *file)
     buf_put_shown_url(&shown, file->name);
     arena_clear(&r->tree);
     bool ok = find_groups(r->out, file, &r->tree, &sources, &err);
-    reserve_groups(r, sources.count + 1);
+    struct rule_files *out = r->out;
+    size_t wanted = out->group_count + sources.count + 1;
+    if (wanted > r->group_cap) // `known` is still empty, so the groups may move
+        out->groups = vec_grow(&out->mem, out->groups, out->group_count, &r->group_cap, wanted,
+                               sizeof(*out->groups));
     for (size_t i = 0; ok && i < sources.count; i++)
         ok = add_group(r, &sources.items[i], buf_str(&shown), &known, &err);
     if (ok && r->problems.count == 0 && sources.repeated_key.n)

@@ -74,7 +74,7 @@ struct group_conf {
     uint64_t checksum; // hash of all that affects evaluation; ignores line numbers and comments
 };
 
-struct invalid_file {
+struct invalid_file { // begins with its name, so that it sorts as a str
     str name, error;
     bool is_unreadable; // reading or fetching failed, so the content may be valid
 };
@@ -112,9 +112,9 @@ struct rule_files {
     VEC(struct lost_groups) lost_groups;
 };
 
-struct rule_file_text {
-    str name, text; // environment placeholders in the text are already replaced
-    str error;      // why the file could not be read; empty if it was read
+struct rule_file_text { // begins with its name, for map_eq_str
+    str name, text;     // environment placeholders in the text are already replaced
+    str error;          // why the file could not be read; empty if it was read
 };
 
 struct rule_file_options {

@@ -11,8 +11,7 @@ static bool check_templates(const struct rule_file_options *opt, const struct ya
 {
     struct err_list problems = {0};
     for (size_t i = 0; opt->check_template && i < texts->count; i++) {
-        struct err e;
-        err_clear(&e);
+        struct err e = ERR_INIT;
         if (opt->check_template(opt->owner, texts->items[i].value, &e))
             continue;
         if (problems.count == 0)
@@ -84,17 +83,10 @@ static bool check_rule(const struct rule_file_options *opt, struct rule_files *f
            check_texts(opt, raw, S("labels"), &raw->labels, line, err);
 }
 
-static bool has_id(const void *rule, const void *id)
-{
-    return ((const struct rule_conf *)rule)->id == *(const uint64_t *)id;
-}
-
 static bool check_is_new(struct map *known, const struct rule_conf *c, struct err *err)
 {
-    if (!map_find(known, c->id, has_id, &c->id)) {
-        map_insert(known, c->id, (void *)c);
+    if (map_add(known, c->id, (void *)c))
         return true;
-    }
     defer(buf_done) struct buf text = {0}, quoted = {0};
     buf_put_rule(&text, c);
     buf_put_quoted_excerpt(&quoted, buf_str(&text));
@@ -122,16 +114,11 @@ static bool check_offset(const struct group_raw *raw, struct err *err)
     dur_ns offset = raw->eval_offset.ns;
     if (!raw->eval_offset.is_set)
         return true;
-    if ((offset < 0 ? -offset : offset) > raw->interval) {
-        defer(buf_done) struct buf text = {0};
-        buf_put(&text, S("eval_offset: "));
-        buf_put_dur_go(&text, offset);
-        buf_put(&text, S(", interval: "));
-        buf_put_dur_go(&text, raw->interval);
+    if ((offset < 0 ? -offset : offset) > raw->interval)
         return err_set(err, ERR_INVALID,
-                       "the abs value of eval_offset should be smaller than interval; now %.*s",
-                       STR(buf_str(&text)));
-    }
+                       "the abs value of eval_offset should be smaller than interval; now "
+                       "eval_offset: %s, interval: %s",
+                       dur_text(offset).c, dur_text(raw->interval).c);
     return !raw->eval_delay.is_set ||
            err_set(err, ERR_INVALID, "eval_offset cannot be used with eval_delay");
 }

@@ -16,25 +16,6 @@ static struct yaml_str_map copy_map(const struct yaml_str_map *m, struct arena *
     return copy;
 }
 
-static struct url_params copy_params(const struct url_params *p, struct arena *mem)
-{
-    struct url_params copy = {arena_array(mem, struct url_param, p->count), p->count};
-    for (size_t i = 0; i < p->count; i++)
-        copy.items[i] =
-            (struct url_param){arena_str(mem, p->items[i].name), arena_str(mem, p->items[i].value)};
-    return copy;
-}
-
-static struct http_header *copy_headers(const struct http_header *headers, size_t count,
-                                        struct arena *mem)
-{
-    struct http_header *copy = arena_array(mem, struct http_header, count);
-    for (size_t i = 0; i < count; i++)
-        copy[i] =
-            (struct http_header){arena_str(mem, headers[i].name), arena_str(mem, headers[i].value)};
-    return copy;
-}
-
 static struct rule_conf copy_rule(const struct rule_conf *r, struct arena *mem)
 {
     struct rule_conf copy = *r;
@@ -69,9 +50,9 @@ struct group_conf group_conf_copy(const struct group_conf *g, struct arena *mem)
     copy.datasource = arena_str(mem, g->datasource);
     copy.tenant = arena_str(mem, g->tenant);
     copy.labels = copy_map(&g->labels, mem);
-    copy.params = copy_params(&g->params, mem);
-    copy.headers = copy_headers(g->headers, g->header_count, mem);
-    copy.notifier_headers = copy_headers(g->notifier_headers, g->notifier_header_count, mem);
+    copy.params = url_params_copy(&g->params, mem);
+    copy.headers = http_headers_copy(g->headers, g->header_count, mem);
+    copy.notifier_headers = http_headers_copy(g->notifier_headers, g->notifier_header_count, mem);
     return copy;
 }
 

@@ -25,20 +25,12 @@ uint64_t rule_id(bool is_recording, str name, str expr, const struct yaml_str_ma
 uint64_t group_id(str file, str name, enum rule_type type, dur_ns interval,
                   const dur_ns *eval_offset)
 {
-    char text[64];
-    struct buf b = {.p = text, .cap = sizeof(text), .max = sizeof(text)};
     uint64_t h = fnv1a64(FNV1A64_INIT, file);
     h = fnv1a64_byte(h, 0xff);
     h = fnv1a64(h, name);
     h = fnv1a64(h, rule_type_str(type));
-    buf_put_dur_go(&b, interval);
-    h = fnv1a64(h, buf_str(&b));
-    if (eval_offset) {
-        buf_clear(&b);
-        buf_put_dur_go(&b, *eval_offset);
-        h = fnv1a64(h, buf_str(&b));
-    }
-    return h;
+    h = fnv1a64(h, str_c(dur_text(interval).c));
+    return eval_offset ? fnv1a64(h, str_c(dur_text(*eval_offset).c)) : h;
 }
 
 void buf_put_rule(struct buf *b, const struct rule_conf *r)

@@ -5,16 +5,11 @@
 #include "base/core/hash.h"
 #include "rules/file/rule_file.h"
 
-static int compare_name(const void *name, const void *file)
-{
-    return str_cmp(*(const str *)name, ((const struct invalid_file *)file)->name);
-}
-
 const struct invalid_file *rule_files_find_invalid(const struct rule_files *f, str name)
 {
     if (f->invalid_count == 0)
         return NULL;
-    return bsearch(&name, f->invalid, f->invalid_count, sizeof(*f->invalid), compare_name);
+    return bsearch(&name, f->invalid, f->invalid_count, sizeof(*f->invalid), str_cmp_items);
 }
 
 static bool is_word_byte(char c)
@@ -25,15 +20,9 @@ static bool is_word_byte(char c)
 // Consumes the next word of *text and hashes it. Returns false if there is none.
 static bool take_word(str *text, uint64_t *ret_hash)
 {
-    size_t begin = 0;
-    while (begin < text->n && !is_word_byte(text->p[begin]))
-        begin++;
-    size_t end = begin;
-    while (end < text->n && is_word_byte(text->p[end]))
-        end++;
-    *ret_hash = xxh64(str_slice(*text, begin, end));
-    *text = str_skip(*text, end);
-    return begin < end;
+    str word = str_take_word(text, is_word_byte);
+    *ret_hash = xxh64(word);
+    return word.n > 0;
 }
 
 void rule_files_add_invalid(struct rule_files *f, const struct rule_file_text *file, str error)
@@ -42,10 +31,8 @@ void rule_files_add_invalid(struct rule_files *f, const struct rule_file_text *f
     *added = (struct invalid_file){arena_str(&f->mem, file->name), arena_str(&f->mem, error),
                                    file->error.n > 0};
     uint64_t word;
-    for (str rest = file->text; take_word(&rest, &word);) {
-        if (!map_find(&f->invalid_words, word, map_eq_any, NULL))
-            map_insert(&f->invalid_words, word, added);
-    }
+    for (str rest = file->text; take_word(&rest, &word);)
+        map_add(&f->invalid_words, word, added);
 }
 
 bool rule_files_invalid_may_have(const struct rule_files *f, const struct rule_conf *rule)

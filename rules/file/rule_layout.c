@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/file/rule_layout.h"
+#include "base/core/vec.h"
 
 // The longest list of disabled checks for one rule; every check fits several times.
 #define DISABLED_BYTES_MAX 1024
@@ -20,37 +21,27 @@ struct directive {
 struct rule_layout {
     uint32_t first_line;
     size_t line_count;
-    uint8_t *kinds;               // enum line_kind of each line
-    struct directive *directives; // sorted by line
-    size_t directive_count;
+    uint8_t *kinds;                   // enum line_kind of each line
+    VEC(struct directive) directives; // sorted by line
     str file_disabled;
 };
 
 // ---- comments ----------------------------------------------------------------------------------
 
-static bool is_separator(char c)
+static bool is_in_word(char c)
 {
-    return c == ',' || char_is_space(c);
+    return c != ',' && !char_is_space(c);
 }
 
 static str take_word(str *text)
 {
-    size_t begin = 0;
-    while (begin < text->n && is_separator(text->p[begin]))
-        begin++;
-    size_t end = begin;
-    while (end < text->n && !is_separator(text->p[end]))
-        end++;
-    str word = str_slice(*text, begin, end);
-    *text = str_skip(*text, end);
-    return word;
+    return str_take_word(text, is_in_word);
 }
 
 // Parses "lint VERB names". `comment` is the text after the "#"; a second "#" begins a remark.
 static bool parse_directive(str comment, str verb, str *ret_names)
 {
-    str remark;
-    str_cut(comment, '#', ret_names, &remark);
+    *ret_names = str_take_until(&comment, '#');
     return str_eq(take_word(ret_names), S("lint")) && str_eq(take_word(ret_names), verb);
 }
 
@@ -99,7 +90,8 @@ struct scanner {
     struct rule_layout *layout;
     str rest;
     uint32_t line, column; // the position of `rest`, as the YAML parser counts it
-    struct buf directives, file_disabled;
+    struct arena *mem;
+    struct buf file_disabled;
 };
 
 static bool is_before(const struct scanner *s, uint32_t line, uint32_t column)
@@ -135,8 +127,7 @@ static void scan_comment(struct scanner *s)
     if (*current_kind(s) == LINE_BLANK)
         *current_kind(s) = LINE_COMMENT;
     if (parse_directive(comment, S("disable"), &names))
-        buf_put(&s->directives,
-                str_from(&(struct directive){s->line, names}, sizeof(struct directive)));
+        vec_push_in(&s->layout->directives, s->mem, (struct directive){s->line, names});
     else if (parse_directive(comment, S("file-disable"), &names))
         put_names(&s->file_disabled, names);
 }
@@ -196,6 +187,7 @@ const struct rule_layout *rule_layout_new(str text, struct yaml_node *const *doc
                         .rest = str_skip(text, str_starts(text, bom) ? bom.n : 0),
                         .line = l->first_line,
                         .column = 1,
+                        .mem = mem,
                         .file_disabled.mem = mem};
     if (outer)
         put_names(&s.file_disabled, outer->file_disabled);
@@ -204,11 +196,6 @@ const struct rule_layout *rule_layout_new(str text, struct yaml_node *const *doc
     scan_gap(&s, UINT32_MAX, 1);
 
     l->file_disabled = buf_str(&s.file_disabled);
-    l->directive_count = s.directives.n / sizeof(struct directive);
-    l->directives = arena_array(mem, struct directive, l->directive_count);
-    if (l->directive_count)
-        memcpy(l->directives, s.directives.p, s.directives.n);
-    buf_done(&s.directives);
     return l;
 }
 
@@ -233,16 +220,16 @@ struct rule_lines rule_layout_lines(const struct rule_layout *l, const struct ya
 
 static void put_names_in(struct buf *list, const struct rule_layout *l, struct rule_lines lines)
 {
-    size_t low = 0, high = l->directive_count;
+    size_t low = 0, high = l->directives.count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (l->directives[middle].line < lines.first)
+        if (l->directives.items[middle].line < lines.first)
             low = middle + 1;
         else
             high = middle;
     }
-    for (; low < l->directive_count && l->directives[low].line <= lines.last; low++)
-        put_names(list, l->directives[low].names);
+    for (; low < l->directives.count && l->directives.items[low].line <= lines.last; low++)
+        put_names(list, l->directives.items[low].names);
 }
 
 str rule_layout_group_disabled(const struct rule_layout *l, const struct yaml_node *group,

@@ -76,9 +76,7 @@ static str text_of(const struct yaml_node *mapping, str key)
 
 static void mark_read(struct finder *f, const struct yaml_node *node)
 {
-    uint64_t key = hash_mix((uintptr_t)node, 0);
-    if (!map_find(&f->read, key, map_eq_any, NULL))
-        map_insert(&f->read, key, (void *)node);
+    map_add(&f->read, hash_mix((uintptr_t)node, 0), (void *)node);
 }
 
 // Fails if a skipped node contains a rule. Otherwise a misspelled key or kind, a missing "---" or a
@@ -109,11 +107,6 @@ static bool check_nothing_skipped(struct finder *f, const struct yaml_node *node
 static bool is_manifest(const struct yaml_node *node)
 {
     return text_of(node, S("kind")).n && !yaml_get(node, S("groups"));
-}
-
-static bool is_rule_kind(str kind)
-{
-    return str_eq(kind, S("PrometheusRule")) || str_eq(kind, S("VMRule"));
 }
 
 static bool add_document(struct finder *f, struct rule_document doc)
@@ -236,22 +229,11 @@ static bool find_in_config_map(struct finder *f, struct rule_document at)
 
 // ---- manifests ---------------------------------------------------------------------------------
 
-static bool is_manifest_key(str key)
-{
-    static const str KEYS[] = {S("apiVersion"), S("kind"),   S("metadata"),
-                               S("spec"),       S("status"), S("$schema")};
-    for (size_t i = 0; i < ARRAY_LEN(KEYS); i++) {
-        if (str_eq(key, KEYS[i]))
-            return true;
-    }
-    return false;
-}
-
 static bool find_in_spec(struct finder *f, struct rule_document at, str kind)
 {
     yaml_each (i, at.node) {
         const struct yaml_node *key = at.node->members[i].key;
-        if (!is_manifest_key(key->text))
+        if (!str_is_one_of(key->text, "apiVersion kind metadata spec status $schema"))
             return err_set(f->err, ERR_INVALID, "line %u: unknown field in %.*s: %.*s", key->line,
                            STR(kind), STR(key->text));
     }
@@ -269,7 +251,7 @@ static bool find_by_kind(struct finder *f, struct rule_document at, str kind)
     str namespace = text_of(metadata, S("namespace"));
     at.scope = arena_printf(f->mem, "%.*s/%.*s%s%.*s", STR(kind), STR(namespace),
                             namespace.n ? "/" : "", STR(text_of(metadata, S("name"))));
-    if (is_rule_kind(kind))
+    if (str_is_one_of(kind, "PrometheusRule VMRule"))
         return find_in_spec(f, at, kind);
     if (str_eq(kind, S("ConfigMap")))
         return find_in_config_map(f, at);

@@ -35,11 +35,11 @@ bool tenant_is_label(str name)
 bool tenant_check_path(str path, str prefix, struct err *err)
 {
     size_t at = str_find_str(path, prefix);
-    str name, rest;
     struct tenant tenant;
     if (at == STR_NONE)
         return true;
-    str_cut(str_skip(path, at + prefix.n), '/', &name, &rest);
+    path = str_skip(path, at + prefix.n);
+    str name = str_take_until(&path, '/');
     if (!str_eq(name, S("multitenant")) && !tenant_parse(name, &tenant, NULL))
         return true;
     return err_set(err, ERR_INVALID,

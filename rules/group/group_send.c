@@ -74,8 +74,7 @@ static void resend_slice(void *owner)
 void group_resend(struct group *g)
 {
     group_resend_cancel(g);
-    timer_init(&g->resend.timer, resend_slice, g);
-    env_timer_after(g->shared->env, &g->resend.timer, 0);
+    env_timer_start(g->shared->env, &g->resend.timer, 0, resend_slice, g);
 }
 
 void group_resend_cancel(struct group *g)

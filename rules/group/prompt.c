@@ -98,9 +98,8 @@ static void add_delayed_metrics(struct map *delayed, struct group *g)
     if (delay <= g->shared->prompt_delay) // its samples are there in time
         return;
     for (size_t i = 0; i < conf->rule_count; i++) {
-        uint64_t hash = xxh64(conf->rules[i].name);
-        if (conf->rules[i].is_recording && !map_find(delayed, hash, map_eq_any, NULL))
-            map_insert(delayed, hash, g);
+        if (conf->rules[i].is_recording)
+            map_add(delayed, xxh64(conf->rules[i].name), g);
     }
 }
 

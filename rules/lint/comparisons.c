@@ -2,7 +2,6 @@
 // The checks of a threshold that lies outside the values of its operand: never-true and
 // ratio-as-percent.
 #include "base/text/metricsql/metricsql.h"
-#include "base/text/metricsql/words.h"
 #include "rules/lint/ratio.h"
 #include "rules/lint/subject.h"
 

@@ -34,11 +34,8 @@ static bool has_alternatives(str value)
 
 static bool is_regexp(str value)
 {
-    static const char *const PARTS[] = {".*", ".+", "\\d+", "[0-9]", "[a-z]", "]..", "(?i)"};
-    for (size_t i = 0; i < ARRAY_LEN(PARTS); i++) {
-        if (str_contains(value, str_c(PARTS[i])))
-            return true;
-    }
+    if (str_test_words(value, str_contains, ".* .+ \\d+ [0-9] [a-z] ].. (?i)"))
+        return true;
     bool is_status_class = // 5.. or 50.
         value.n == 3 && char_is_digit(value.p[0]) && value.p[2] == '.';
     bool is_anchored = str_starts(value, S("^")) && str_ends(value, S("$"));
@@ -71,11 +68,8 @@ static void check_pattern(const struct subject *s, const struct mql_expr *select
 
 static bool allows_one_value(const struct mql_filter *f)
 {
-    for (size_t i = 0; f->is_regexp && i < f->value.n; i++) {
-        if (strchr("\\.+*?()|[]{}^$", f->value.p[i]))
-            return false;
-    }
-    return !f->is_negative;
+    return !f->is_negative &&
+           (!f->is_regexp || str_find_any(f->value, 0, "\\.+*?()|[]{}^$") == STR_NONE);
 }
 
 static bool excludes(struct search *search, const struct mql_filter *other,

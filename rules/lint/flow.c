@@ -2,9 +2,7 @@
 // Walks the expression tree, and derives the labels of selectors.
 #include "rules/lint/flow.h"
 
-#include "base/text/metricsql/funcs.h"
 #include "base/text/metricsql/node.h"
-#include "base/text/metricsql/words.h"
 
 struct shapes flow_follow(struct flow *f, const struct mql_expr *e)
 {

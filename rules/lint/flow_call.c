@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Derives the labels of function calls and aggregates.
 #include "base/text/metricsql/funcs.h"
-#include "base/text/metricsql/node.h"
 #include "base/text/regex/regex.h"
 #include "rules/lint/flow.h"
 
@@ -214,7 +213,7 @@ enum input {
 };
 
 struct effect {
-    const char *names; // function names, each with a space on both sides
+    const char *names; // of functions, separated by spaces
     edit_fn *edit;
     enum input input;
     size_t texts_min;
@@ -223,47 +222,46 @@ struct effect {
 // A function that is not listed here keeps its argument's labels if filters can be pushed through
 // it (funcs.h). The labels of other unlisted functions and aggregates are unknown.
 static const struct effect EFFECTS[] = {
-    {" sum avg count min max group quantile stddev stdvar distinct geomean mad median mode sum2 ",
+    {"sum avg count min max group quantile stddev stdvar distinct geomean mad median mode sum2",
      .edit = group},
-    {" count_values quantiles ", .edit = group_and_add_label, .texts_min = 1},
-    {" histogram ", .edit = group_into_buckets},
-    {" topk bottomk limitk limit_ratio any share zscore outliersk outliers_iqr outliers_mad ",
+    {"count_values quantiles", .edit = group_and_add_label, .texts_min = 1},
+    {"histogram", .edit = group_into_buckets},
+    {"topk bottomk limitk limit_ratio any share zscore outliersk outliers_iqr outliers_mad",
      .edit = keep},
-    {" topk_avg topk_last topk_max topk_median topk_min bottomk_avg bottomk_last bottomk_max "
-     "bottomk_median bottomk_min ",
+    {"topk_avg topk_last topk_max topk_median topk_min bottomk_avg bottomk_last bottomk_max "
+     "bottomk_median bottomk_min",
      .edit = keep_ranked},
-    {" histogram_quantile histogram_share histogram_fraction ", .edit = merge_buckets},
-    {" histogram_quantiles ", .edit = histogram_quantiles},
-    {" histogram_avg histogram_stddev histogram_stdvar histogram_over_time prometheus_buckets "
-     "buckets_limit ",
+    {"histogram_quantile histogram_share histogram_fraction", .edit = merge_buckets},
+    {"histogram_quantiles", .edit = histogram_quantiles},
+    {"histogram_avg histogram_stddev histogram_stdvar histogram_over_time prometheus_buckets "
+     "buckets_limit",
      .edit = forget_buckets},
-    {" count_values_over_time quantiles_over_time ", .edit = forget_named, .texts_min = 1},
-    {" aggr_over_time rollup rollup_candlestick rollup_delta rollup_deriv rollup_increase "
-     "rollup_rate rollup_scrape_interval ",
+    {"count_values_over_time quantiles_over_time", .edit = forget_named, .texts_min = 1},
+    {"aggr_over_time rollup rollup_candlestick rollup_delta rollup_deriv rollup_increase "
+     "rollup_rate rollup_scrape_interval",
      .edit = forget_rollup},
-    {" label_set ", .edit = label_set, .input = FROM_LABELED},
-    {" label_del ", .edit = label_del, .input = FROM_LABELED},
-    {" label_keep ", .edit = label_keep, .input = FROM_LABELED},
-    {" label_copy label_move ", .edit = label_copy, .input = FROM_LABELED},
-    {" label_lowercase label_uppercase ", .edit = label_change_case, .input = FROM_LABELED},
-    {" label_replace ", .edit = label_replace, .input = FROM_LABELED, .texts_min = 4},
-    {" label_join label_map label_transform ", .edit = forget_named, .input = FROM_LABELED},
-    {" label_match label_mismatch labels_equal ", .edit = keep},
-    {" drop_common_labels ", .edit = drop_common_labels},
-    {" info ", .edit = forget_all},
-    {" absent absent_over_time ", .edit = absent, .input = FROM_NOTHING},
-    {" scalar timezone_offset rand rand_exponential rand_normal ", .edit = keep,
+    {"label_set", .edit = label_set, .input = FROM_LABELED},
+    {"label_del", .edit = label_del, .input = FROM_LABELED},
+    {"label_keep", .edit = label_keep, .input = FROM_LABELED},
+    {"label_copy label_move", .edit = label_copy, .input = FROM_LABELED},
+    {"label_lowercase label_uppercase", .edit = label_change_case, .input = FROM_LABELED},
+    {"label_replace", .edit = label_replace, .input = FROM_LABELED, .texts_min = 4},
+    {"label_join label_map label_transform", .edit = forget_named, .input = FROM_LABELED},
+    {"label_match label_mismatch labels_equal", .edit = keep},
+    {"drop_common_labels", .edit = drop_common_labels},
+    {"info", .edit = forget_all},
+    {"absent absent_over_time", .edit = absent, .input = FROM_NOTHING},
+    {"scalar timezone_offset rand rand_exponential rand_normal", .edit = keep,
      .input = FROM_NOTHING},
 };
 
-static struct effect effect_of(struct arena *mem, const struct mql_call *call)
+static struct effect effect_of(const struct mql_call *call)
 {
     const struct mql_func *func = call->func;
     if (call->count == 0) // time(), hour(), …
         return (struct effect){.edit = keep, .input = FROM_NOTHING};
-    const char *word = arena_printf(mem, " %.*s ", STR(func->name)).p;
     for (size_t i = 0; i < ARRAY_LEN(EFFECTS); i++) {
-        if (strstr(EFFECTS[i].names, word))
+        if (str_is_one_of(func->name, EFFECTS[i].names))
             return EFFECTS[i];
     }
     bool keeps = func->class != MQL_FUNC_AGGREGATE &&
@@ -298,7 +296,7 @@ struct shapes flow_call(struct flow *f, const struct mql_expr *e)
         if (call->args[i]->kind == MQL_STRING)
             texts[c.text_count++] = call->args[i]->string.value;
     }
-    struct effect effect = effect_of(f->mem, call);
+    struct effect effect = effect_of(call);
     if (flow_is_full(f) || c.text_count < effect.texts_min || c.text_count > SHAPE_FACTS_MAX ||
         (effect.input == FROM_LABELED && c.text_count != call->count - 1))
         return shapes_of(f->mem, SHAPE_UNKNOWN);

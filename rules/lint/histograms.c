@@ -41,10 +41,8 @@ static void note_input(void *owner, const struct mql_expr *e, UNUSED const struc
 // Returns the argument that must hold buckets, or NULL.
 static const struct mql_expr *buckets_of(const struct mql_expr *e)
 {
-    bool takes_buckets = flow_is_call_of(e, S("histogram_quantile")) ||
-                         flow_is_call_of(e, S("histogram_quantiles")) ||
-                         flow_is_call_of(e, S("histogram_share")) ||
-                         flow_is_call_of(e, S("histogram_fraction"));
+    bool takes_buckets = flow_is_one_of(
+        e, "histogram_quantile histogram_quantiles histogram_share histogram_fraction");
     for (size_t i = takes_buckets ? e->call.count : 0; i-- > 0;) {
         const struct mql_expr *arg = e->call.args[i];
         if (arg->kind != MQL_NUMBER && arg->kind != MQL_STRING)

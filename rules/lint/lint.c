@@ -64,11 +64,10 @@ bool lint_check_find(str name, enum lint_check *ret)
 }
 
 // LINT_DATASOURCE cannot be disabled: a failing datasource must never look like a clean result.
-bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check)
+static bool is_disabled(const struct rule_conf *rule, enum lint_check check)
 {
-    for (str name, rest = rule->lint_disabled; rest.n && check != LINT_DATASOURCE;) {
-        str_cut(rest, ',', &name, &rest);
-        if (str_eq(name, lint_check_name(check)))
+    for (str rest = rule->lint_disabled; rest.n && check != LINT_DATASOURCE;) {
+        if (str_eq(str_take_until(&rest, ','), lint_check_name(check)))
             return true;
     }
     return false;
@@ -77,7 +76,7 @@ bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check)
 bool lint_findings_wants(const struct lint_findings *list, const struct rule_conf *rule,
                          enum lint_check check)
 {
-    return !list->is_disabled[check] && !lint_check_is_disabled(rule, check);
+    return !list->is_disabled[check] && !is_disabled(rule, check);
 }
 
 void lint_findings_add(struct lint_findings *list, const struct lint_finding *finding)

@@ -51,7 +51,6 @@ enum lint_check {
 // The name in "# lint disable" comments, such as "template-label".
 str lint_check_name(enum lint_check check);
 bool lint_check_find(str name, enum lint_check *ret);
-bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check);
 
 enum lint_field { LINT_IN_EXPR, LINT_IN_NAME, LINT_IN_LABEL, LINT_IN_ANNOTATION };
 

@@ -173,7 +173,7 @@ static bool is_same_record(const void *a, const void *b)
 
 static uint64_t record_hash(const struct lint_live *run, struct live_record record)
 {
-    return hash_seeded(hash_seeded(run->seed, record.tenant), record.metric);
+    return hash_pair(run->seed, record.tenant, record.metric);
 }
 
 bool live_is_recorded(const struct lint_live *run, struct live_record record)
@@ -221,8 +221,7 @@ struct lint_live *lint_live_start(const struct lint_live_options *opt)
     run->workers = arena_array(&run->mem, struct live_worker, run->worker_count);
     for (struct live_worker *w = run->workers; w < run->workers + run->worker_count; w++) {
         w->run = run;
-        timer_init(&w->timer, work, w);
-        env_timer_after(opt->env, &w->timer, 0);
+        env_timer_start(opt->env, &w->timer, 0, work, w);
     }
     return run;
 }

@@ -42,7 +42,7 @@ static uint64_t alert_hash(uint64_t hash, const struct series *s)
 {
     for (const struct label *l = s->labels; l < s->labels + s->label_count; l++) {
         if (!str_eq(l->name, S("__name__")))
-            hash = hash_seeded(hash_seeded(hash, l->name), l->value);
+            hash = hash_pair(hash, l->name, l->value);
     }
     return hash;
 }

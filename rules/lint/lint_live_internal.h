@@ -56,13 +56,11 @@ struct sites {
 void live_find_sites(const struct mql_expr *root, dur_ns interval, struct arena *mem,
                      struct sites *ret_selectors, struct sites *ret_joins);
 str live_metric_name(const struct mql_expr *selector); // empty unless it names exactly one metric
-bool live_is_absent_call(const struct mql_expr *e);
 
 // These format query text that both Prometheus and VictoriaMetrics accept.
 str live_filter_text(const struct mql_filter *filter, struct arena *mem);
 str live_filters_text(const struct mql_filter *filters, size_t count, struct arena *mem);
 str live_selector_text(const struct mql_expr *selector, struct arena *mem);
-str live_expr_text(const struct mql_expr *e, struct arena *mem);
 str live_duration_text(dur_ns d, struct arena *mem);
 str live_modifier_text(const struct mql_modifier *m, struct arena *mem);
 

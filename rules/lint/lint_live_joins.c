@@ -51,8 +51,7 @@ static str grouping_text(const struct mql_binary *b, bool with_copied, struct ar
 static str duplicates_text(const struct side *s, bool with_copied, struct arena *mem)
 {
     return arena_printf(mem, "(count %.*s (%.*s) > 1)",
-                        STR(grouping_text(s->join, with_copied, mem)),
-                        STR(live_expr_text(s->own, mem)));
+                        STR(grouping_text(s->join, with_copied, mem)), STR(mql_text(s->own, mem)));
 }
 
 // Removes thresholds such as `> 90`, which several series may pass at once. `== 1` and `> 0` stay,
@@ -73,9 +72,8 @@ static const struct live_response *query_hidden(struct live_worker *w, const str
     const struct live_response *any = LIVE_QUERY(w, "topk(1, %.*s)", STR(duplicates));
     if (!any || any->series_count == 0)
         return NULL;
-    str on = live_modifier_text(&s->join->group, &w->mem),
-        other = live_expr_text(s->other, &w->mem);
-    str unfiltered = live_expr_text(live_without_thresholds(s->other), &w->mem);
+    str on = live_modifier_text(&s->join->group, &w->mem), other = mql_text(s->other, &w->mem);
+    str unfiltered = mql_text(live_without_thresholds(s->other), &w->mem);
     const struct live_response *others = LIVE_QUERY(w, "count(%.*s)", STR(unfiltered));
     if (!others || others->series_count == 0)
         return others ? any : NULL;
@@ -93,7 +91,7 @@ static const struct live_response *query_below_limit(struct live_worker *w, cons
     return LIVE_TRY_QUERY(w, "topk(1, %.*s and %.*s (%.*s))",
                           STR(duplicates_text(&all, true, &w->mem)),
                           STR(live_modifier_text(&s->join->group, &w->mem)),
-                          STR(live_expr_text(live_without_thresholds(s->other), &w->mem)));
+                          STR(mql_text(live_without_thresholds(s->other), &w->mem)));
 }
 
 static void report_side(struct live_worker *w, const struct side *s, const char *effect,
@@ -144,7 +142,7 @@ void live_check_join(struct live_worker *w, const struct site *join)
         return;
     bool is_failing = has_join_error(own);
     if (is_failing && w->joins.count > 1) { // find out whether this join is the failing one
-        str count = arena_printf(&w->mem, "count(%.*s)", STR(live_expr_text(join->expr, &w->mem)));
+        str count = arena_printf(&w->mem, "count(%.*s)", STR(mql_text(join->expr, &w->mem)));
         const struct live_response *part =
             live_fetch(w, &(struct live_request){PURPOSE_DETAIL, .expr = count});
         if (!part)

@@ -38,7 +38,7 @@ static bool lacks_match(struct live_worker *w, str left, const struct mql_modifi
 static bool read_side(struct live_worker *w, const struct mql_expr *e, struct side *ret)
 {
     ret->expr = live_widen(e, &w->mem);
-    ret->text = live_expr_text(ret->expr, &w->mem);
+    ret->text = mql_text(ret->expr, &w->mem);
     const struct live_response *r = LIVE_TRY_QUERY(w, "topk(1, %.*s)", STR(ret->text));
     const struct mql_expr *labels =
         r && r->series_count ? mql_parse(r->labels, &w->mem, NULL) : NULL;
@@ -70,8 +70,7 @@ static bool had_common_value(const struct suspect *s, str label)
     const struct live_response *right = left ? list_values(s->w, &s->right, label) : NULL;
     if (!right || left->name_count == 0)
         return false;
-    str *sorted = arena_array(&s->w->mem, str, left->name_count);
-    memcpy(sorted, left->names, left->name_count * sizeof(*sorted));
+    str *sorted = arena_copy(&s->w->mem, left->names, left->name_count);
     qsort(sorted, left->name_count, sizeof(*sorted), str_cmp_items);
     for (size_t i = 0; i < right->name_count; i++) {
         if (bsearch(&right->names[i], sorted, left->name_count, sizeof(*sorted), str_cmp_items))
@@ -167,8 +166,8 @@ void live_check_match(struct live_worker *w, const struct site *join)
         is_reported_offline(join->expr))
         return;
     // The sides as written are cheaper to query than the widened ones, and mostly match.
-    if (!lacks_match(w, live_expr_text(live_without_thresholds(b->left), &w->mem), &b->group,
-                     live_expr_text(live_without_thresholds(b->right), &w->mem)) ||
+    if (!lacks_match(w, mql_text(live_without_thresholds(b->left), &w->mem), &b->group,
+                     mql_text(live_without_thresholds(b->right), &w->mem)) ||
         !read_side(w, b->left, &s.left) || !read_side(w, b->right, &s.right))
         return;
     // In VictoriaMetrics, a series without labels matches every series.

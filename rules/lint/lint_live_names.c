@@ -4,20 +4,12 @@
 #include "rules/lint/lint_live_internal.h"
 
 // Suffixes that metrics gain or lose when they are renamed, and that authors forget.
-static const char *const SUFFIXES[] = {
-    "_total", "_count", "_sum",   "_bucket",        "_seconds",
-    "_bytes", "_info",  "_ratio", "_seconds_total", "_bytes_total",
-};
+#define SUFFIXES                                                                                   \
+    "_total _count _sum _bucket _seconds _bytes _info _ratio _seconds_total _bytes_total"
 
 static bool differs_by_suffix(str shorter, str longer)
 {
-    if (!str_starts(longer, shorter))
-        return false;
-    for (size_t i = 0; i < ARRAY_LEN(SUFFIXES); i++) {
-        if (str_eq(str_skip(longer, shorter.n), str_c(SUFFIXES[i])))
-            return true;
-    }
-    return false;
+    return str_take_prefix(&longer, shorter) && str_is_one_of(longer, SUFFIXES);
 }
 
 void nearest_consider(struct nearest *n, str candidate)

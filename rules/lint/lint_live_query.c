@@ -14,11 +14,6 @@
 
 // ---- datasources --------------------------------------------------------------------------------
 
-static uint64_t hash_pair(uint64_t hash, str name, str value)
-{
-    return hash_seeded(hash_seeded(hash, name), value);
-}
-
 struct live_source *live_source_of(struct lint_live *run, const struct group_conf *g)
 {
     uint64_t hash = hash_pair(run->seed, rule_type_str(g->type), g->tenant);
@@ -125,7 +120,7 @@ static enum live_state state_of_error(const struct live_response *r, int status,
 // text is cut at the front.
 static str server_error(int status, str text, struct arena *mem)
 {
-    static const str BODY = {". Response body ", sizeof(". Response body ") - 1};
+    static const str BODY = S_INIT(". Response body ");
     defer(arena_done) struct arena tree = {0};
     size_t at = status ? str_find_str(text, BODY) : STR_NONE;
     if (at == STR_NONE)
@@ -334,9 +329,5 @@ const struct live_response *live_list(struct live_worker *w, enum query_kind kin
 
 bool live_has_name(const struct live_response *r, str name)
 {
-    for (size_t i = 0; i < r->name_count; i++) {
-        if (str_eq(r->names[i], name))
-            return true;
-    }
-    return false;
+    return str_is_among(name, r->names, r->name_count);
 }

@@ -1,37 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // The checks rate-of-gauge and short-range: functions that get the wrong kind of samples, or too
 // few.
+#include "rules/lint/flow.h"
 #include "rules/lint/lint_live_internal.h"
 
 #define GAUGE_DROPS_MIN 5            // a series that decreases this often in an hour may be a gauge
 #define RANGE_MAX       DUR_HOURS(1) // a longer range is assumed to hold two samples
 #define MEASURED_MIN    DUR_MINUTES(30) // shortest time over which the scrape interval is measured
 
-static const char *const COUNTER_FUNCTIONS[] = {"rate", "irate", "increase", NULL};
-static const char *const TWO_SAMPLE_FUNCTIONS[] = {"rate",   "irate", "increase",       "delta",
-                                                   "idelta", "deriv", "predict_linear", "changes",
-                                                   "resets", NULL};
-static const char *const COUNTER_SUFFIXES[] = {"_total", "_count", "_sum", "_bucket"};
+#define COUNTER_FUNCTIONS    "rate irate increase"
+#define TWO_SAMPLE_FUNCTIONS COUNTER_FUNCTIONS " delta idelta deriv predict_linear changes resets"
 
-static bool is_argument_of(const struct site *s, const char *const *functions)
+static bool is_argument_of(const struct site *s, const char *functions)
 {
-    for (; s->call && *functions; functions++) {
-        if (str_eq(s->call->call.func->name, str_c(*functions)))
-            return true;
-    }
-    return false;
+    return s->call && flow_is_one_of(s->call, functions);
 }
 
 // ---- rate-of-gauge -----------------------------------------------------------------------------
-
-static bool is_named_like_counter(str metric)
-{
-    for (size_t i = 0; i < ARRAY_LEN(COUNTER_SUFFIXES); i++) {
-        if (str_ends(metric, str_c(COUNTER_SUFFIXES[i])))
-            return true;
-    }
-    return false;
-}
 
 // Returns whether the metadata declares `type` for the metric, and no other type. Targets may
 // declare different types for one metric, and many declare none.
@@ -65,7 +50,7 @@ void live_check_gauge(struct live_worker *w, const struct site *selector)
     // A warning needs more than one sign, since name, metadata and samples can each mislead. For
     // example, some exporters declare counters as gauges.
     bool is_declared = is_declared_only_as(types, S("gauge"));
-    bool is_counter_name = is_named_like_counter(metric);
+    bool is_counter_name = str_test_words(metric, str_ends, "_total _count _sum _bucket");
     if (is_counter_name && !is_declared)
         return;
     if (is_counter_name || !is_declared) {

@@ -17,9 +17,8 @@
     "err fail timeout panic crash exception fatal reject denied drop discard corrupt oom evict "   \
     "throttl"
 // A value of one of these labels appears only when that outcome first occurs.
-static const char *const OUTCOME_LABELS[] = {"code",     "status",    "state",   "phase",
-                                             "reason",   "result",    "outcome", "level",
-                                             "severity", "condition", "success", "health"};
+#define OUTCOME_LABELS                                                                             \
+    "code status state phase reason result outcome level severity condition success health"
 
 // What is wrong with a selector.
 struct verdict {
@@ -49,12 +48,8 @@ static bool has_outage_word(str text)
 
 static bool is_outage_filter(const struct mql_filter *f)
 {
-    for (size_t i = 0; i < ARRAY_LEN(OUTCOME_LABELS); i++) {
-        str word = str_c(OUTCOME_LABELS[i]);
-        if (f->label.n >= word.n && str_eq_nocase(str_skip(f->label, f->label.n - word.n), word))
-            return true;
-    }
-    return has_outage_word(f->label) || (!f->is_negative && has_outage_word(f->value));
+    return str_test_words(f->label, str_ends_nocase, OUTCOME_LABELS) || has_outage_word(f->label) ||
+           (!f->is_negative && has_outage_word(f->value));
 }
 
 static bool has_outage_filter(const struct suspect *s)
@@ -270,7 +265,7 @@ static enum presence query_fallback(struct live_worker *w, const struct mql_expr
 // renaming of a metric.
 static bool is_typo(const struct suspect *s, const struct verdict *v)
 {
-    return v->nearest.n && !str_contains(live_expr_text(s->site->fallback, s->mem), v->nearest);
+    return v->nearest.n && !str_contains(mql_text(s->site->fallback, s->mem), v->nearest);
 }
 
 bool live_is_written_by_rules(const struct live_worker *w, str metric)

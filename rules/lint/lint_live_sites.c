@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds the parts of an expression that the live checks look at, and formats them for queries.
 #include "base/text/metricsql/node.h"
-#include "base/text/metricsql/words.h"
 #include "base/text/unicode.h"
 #include "rules/lint/flow.h"
 #include "rules/lint/lint_live_internal.h"
@@ -18,11 +17,6 @@ static void add_site(struct sites *sites, const struct mql_expr *e, struct site 
     around.expr = e;
     if (sites->count < LIVE_SITES_MAX)
         sites->items[sites->count++] = around;
-}
-
-bool live_is_absent_call(const struct mql_expr *e)
-{
-    return e->kind == MQL_CALL && str_starts(e->call.func->name, S("absent"));
 }
 
 static void visit_rollup(struct walk *walk, const struct mql_rollup *r, struct site around,
@@ -42,7 +36,7 @@ static void visit_rollup(struct walk *walk, const struct mql_rollup *r, struct s
 static void visit_call(struct walk *walk, const struct mql_expr *e, struct site around)
 {
     const struct mql_func *func = e->call.func;
-    if (live_is_absent_call(e) || func->name.n == 0 || str_eq(func->name, S("union")))
+    if (flow_is_absent(e) || func->name.n == 0 || str_eq(func->name, S("union")))
         around.role = SITE_OPTIONAL;
     for (size_t i = 0; i < e->call.count; i++) {
         if (e->call.args[i]->kind == MQL_ROLLUP)
@@ -176,14 +170,7 @@ str live_selector_text(const struct mql_expr *selector, struct arena *mem)
 {
     const struct mql_filters *only = selector->selector.alternatives;
     return selector->selector.count == 1 ? live_filters_text(only->items, only->count, mem)
-                                         : live_expr_text(selector, mem);
-}
-
-str live_expr_text(const struct mql_expr *e, struct arena *mem)
-{
-    struct buf text = {.mem = mem};
-    buf_put_mql(&text, e);
-    return buf_str(&text);
+                                         : mql_text(selector, mem);
 }
 
 str live_duration_text(dur_ns d, struct arena *mem)

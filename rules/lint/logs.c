@@ -39,10 +39,8 @@ void lint_logs(const struct subject *s)
 
 bool lint_logs_lack(const struct subject *s, str label)
 {
-    for (size_t i = 0; i < s->logs.label_count; i++) {
-        if (str_eq(s->logs.labels[i], label))
-            return false;
-    }
+    if (str_is_among(label, s->logs.labels, s->logs.label_count))
+        return false;
     // VictoriaLogs names a result without a name by a normalized form of its call.
     return s->logs.labels && !str_eq(label, S("stats_result")) && !str_starts(label, S("__")) &&
            !str_contains(label, S("("));

@@ -3,7 +3,6 @@
 
 #include "base/model/name_words.h"
 #include "base/text/metricsql/node.h"
-#include "base/text/metricsql/words.h"
 #include "rules/lint/flow.h"
 
 // A metric with a word of `part`, divided by one with a word of `whole`.

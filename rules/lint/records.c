@@ -104,12 +104,6 @@ static const struct recorder *find_writer(const struct records *r, uint64_t hash
     return map_find(&r->writers, hash, map_eq_any, NULL);
 }
 
-static void add_writer(struct records *r, uint64_t hash, struct recorder *recorder)
-{
-    if (!find_writer(r, hash))
-        map_insert(&r->writers, hash, recorder);
-}
-
 // Looks for an earlier rule that writes the same series, and then indexes this rule. Each rule is
 // indexed twice: by id.series alone, and by id.series and id.subset together.
 static void find_duplicate(struct records *r, struct recorder *recorder, struct record_identity id)
@@ -118,8 +112,8 @@ static void find_duplicate(struct records *r, struct recorder *recorder, struct 
     recorder->duplicate_of = find_writer(r, id.subset ? of_subset : id.series);
     if (!recorder->duplicate_of)
         recorder->duplicate_of = find_writer(r, of_all);
-    add_writer(r, id.series, recorder);
-    add_writer(r, of_subset, recorder);
+    map_add(&r->writers, id.series, recorder);
+    map_add(&r->writers, of_subset, recorder);
 }
 
 void records_add(struct records *r, const struct subject *s)

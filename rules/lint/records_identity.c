@@ -16,19 +16,9 @@ struct reading {
     bool is_selective; // something besides the filters decides which series the result has
 };
 
-static uint64_t hash_pair(uint64_t hash, str name, str value)
-{
-    return hash_seeded(hash_seeded(hash, name), value);
-}
-
-// Returns whether the label identifies a scrape target. Rules that filter on different values of
-// such a label write different series even if they drop the label, because different targets have
-// different pods, devices and so on.
-static bool names_target(str label)
-{
-    const str names[] = {S("job"), S("instance"), S("namespace"), S("cluster")};
-    return mql_names_has(names, ARRAY_LEN(names), label);
-}
+// Rules that filter on different values of these labels write different series even if they drop
+// the label, because different scrape targets have different pods, devices and so on.
+#define TARGET_LABELS "job instance namespace cluster"
 
 static void read_filter(struct reading *r, const struct mql_filter *f)
 {
@@ -39,7 +29,7 @@ static void read_filter(struct reading *r, const struct mql_filter *f)
             r->last_metric = f->value;
         r->metrics += xxh64(f->value);
     } else if (shape_get(r->written, f->label).presence != LABEL_ABSENT ||
-               (r->has_own_labels && names_target(f->label))) {
+               (r->has_own_labels && str_is_one_of(f->label, TARGET_LABELS))) {
         r->filters += hash_pair(2U * f->is_negative + f->is_regexp, f->label, f->value);
     }
 }
@@ -107,10 +97,7 @@ static uint64_t hash_metrics(const struct reading *r)
 
 static uint64_t hash_expr(const struct subject *s)
 {
-    struct buf canonical = {.mem = s->mem};
-    if (s->expr)
-        buf_put_mql(&canonical, s->expr);
-    return xxh64(s->expr ? buf_str(&canonical) : str_trim(s->rule->expr));
+    return xxh64(s->expr ? mql_text(s->expr, s->mem) : str_trim(s->rule->expr));
 }
 
 struct record_identity record_identity_of(const struct subject *s, const struct shape *written)

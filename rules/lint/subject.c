@@ -2,7 +2,6 @@
 #include "rules/lint/subject.h"
 
 #include "base/text/metricsql/metricsql.h"
-#include "base/text/metricsql/node.h"
 #include "base/text/metricsql/words.h"
 #include "base/text/unicode.h"
 #include "rules/lint/records.h"
@@ -69,16 +68,11 @@ void subject_warn_at(const struct subject *s, enum lint_check check, const struc
                  advice);
 }
 
-static int compare_key(const void *key, const void *pair)
-{
-    return str_cmp(*(const str *)key, ((const struct yaml_str_pair *)pair)->key);
-}
-
 bool subject_adds_label(const struct subject *s, str label)
 {
     const struct yaml_str_map *map = &s->labels;
     const struct yaml_str_pair *pair =
-        map->count ? bsearch(&label, map->items, map->count, sizeof(*pair), compare_key) : NULL;
+        map->count ? bsearch(&label, map->items, map->count, sizeof(*pair), str_cmp_items) : NULL;
     return (pair && pair->value.n) || str_eq(label, S("alertname")) ||
            str_eq(label, S("alertgroup"));
 }

@@ -176,12 +176,11 @@ static void on_event(void *owner, const struct template_event *event)
             report_changing(s, span, "the alert's value");
         break;
     case TEMPLATE_PRINTS_TIME:
-        if (is_label)
-            report_changing(s, span, "the current time");
-        break;
     case TEMPLATE_PRINTS_SAMPLE:
         if (is_label)
-            report_changing(s, span, "the value of a query");
+            report_changing(s, span,
+                            event->kind == TEMPLATE_PRINTS_TIME ? "the current time"
+                                                                : "the value of a query");
         break;
     case TEMPLATE_NEEDS_RESULT:
         if (may_be_empty(s, event->query))

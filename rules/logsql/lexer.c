@@ -103,9 +103,8 @@ bool logsql_tokenize(struct logsql_parser *p)
 
 bool logsql_is_among(const struct logsql_token *t, str words)
 {
-    for (str word; words.n;) {
-        str_cut(words, '|', &word, &words);
-        if (str_eq_nocase(t->text, word))
+    while (words.n) {
+        if (str_eq_nocase(t->text, str_take_until(&words, '|')))
             return true;
     }
     return false;

@@ -190,20 +190,13 @@ static const struct term TERMS[] = {
 
 // ---- matching ----------------------------------------------------------------------------------
 
-static str take_element(str *synopsis)
-{
-    str element;
-    str_cut(*synopsis, ' ', &element, synopsis);
-    return element;
-}
-
 // Removes and returns the elements before the next "|" or closing "]" of this level, which is
 // removed too and returned in *ret_end.
 static str take_until(str *synopsis, bool stops_at_bar, str *ret_end)
 {
     str all = *synopsis;
     for (size_t depth = 0; synopsis->n;) {
-        str element = take_element(synopsis);
+        str element = str_take_until(synopsis, ' ');
         bool closes = str_eq(element, S("]")) || str_eq(element, S("]*"));
         if (depth == 0 && (closes || (stops_at_bar && str_eq(element, S("|"))))) {
             *ret_end = element;
@@ -278,7 +271,7 @@ static bool match_group(struct logsql_parser *p, str group, bool repeats)
 static bool match_sequence(struct logsql_parser *p, str sequence)
 {
     while (sequence.n) {
-        str element = take_element(&sequence), end;
+        str element = str_take_until(&sequence, ' '), end;
         if (str_eq(element, S("["))) {
             str group = take_until(&sequence, false, &end);
             if (!match_group(p, group, str_eq(end, S("]*"))))

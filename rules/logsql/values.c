@@ -20,12 +20,9 @@ static size_t take_run(str *s, const char *set)
 
 static bool take_prefix(str *s, const char *alternatives)
 {
-    for (str prefix, rest = str_c(alternatives); rest.n;) {
-        str_cut(rest, '|', &prefix, &rest);
-        if (str_starts(*s, prefix)) {
-            *s = str_skip(*s, prefix.n);
+    for (str rest = str_c(alternatives); rest.n;) {
+        if (str_take_prefix(s, str_take_until(&rest, '|')))
             return true;
-        }
     }
     return false;
 }

@@ -56,9 +56,8 @@ static bool is_plain_number(str text)
 static bool is_plain_duration(str text)
 {
     dur_ns ignored;
-    for (str part; text.n;) {
-        str_cut(text, '-', &part, &text);
-        if (!dur_parse_prometheus(part, &ignored, NULL))
+    while (text.n) {
+        if (!dur_parse_prometheus(str_take_until(&text, '-'), &ignored, NULL))
             return false;
     }
     return true;

@@ -252,9 +252,7 @@ static struct mql_expr *copy_tree(struct arena *mem, const struct mql_expr *e)
     struct mql_expr *copy = mql_node_copy(mem, e);
     switch (e->kind) {
     case MQL_SELECTOR:
-        copy->selector.alternatives = arena_array(mem, struct mql_filters, e->selector.count + 1);
-        for (size_t i = 0; i < e->selector.count; i++)
-            copy->selector.alternatives[i] = e->selector.alternatives[i];
+        copy->selector.alternatives = arena_copy(mem, e->selector.alternatives, e->selector.count);
         break;
     case MQL_ROLLUP:
         copy->rollup.expr = copy_tree(mem, e->rollup.expr);

@@ -89,15 +89,10 @@ static void add_item(struct response *a, struct buf *items, const void *item, si
         charge(a);
 }
 
-static bool explain_quota(const struct response *a, struct err *err)
-{
-    return quota_explain(a->quota, "the series of the response", err);
-}
-
 static bool response_end(struct response *a, str body, struct err *err)
 {
     if (a->quota->is_exceeded)
-        return explain_quota(a, err);
+        return quota_explain(a->quota, "the series of the response", err);
     if (!a->json.has_failed) // like Go's decoder, it ignores what follows the value
         return true;
     if (json_check(body, err)) // valid JSON, but a value has the wrong type
@@ -192,15 +187,6 @@ static bool add_series(struct response *a, struct err *err)
 
 // ---- Prometheus: the result --------------------------------------------------------------------
 
-// Used to distinguish an overflowing number such as 1e999 from a literal "Inf".
-static bool has_digit(str s)
-{
-    size_t i = 0;
-    while (i < s.n && !char_is_digit(s.p[i]))
-        i++;
-    return i < s.n;
-}
-
 // Reads a sample such as [1704067200.5, "1"].
 static bool read_sample(struct response *a, struct err *err)
 {
@@ -215,7 +201,7 @@ static bool read_sample(struct response *a, struct err *err)
         return add_sample(a, log_value_number(text), seconds, err);
     if (!str_to_f64(text, &value))
         return err_set(err, ERR_SYNTAX, "cannot parse value \"%.*s\"", STR(text));
-    if (isinf(value) && has_digit(text))
+    if (isinf(value) && str_find_any(text, 0, "0123456789") != STR_NONE) // 1e999, not Inf
         return err_set(err, ERR_SYNTAX, "value \"%.*s\" is out of range", STR(text));
     return add_sample(a, value, seconds, err);
 }
@@ -414,7 +400,7 @@ static bool read_response(struct response *a, str body, struct err *err)
         a->json = json_reader_of(e.unread_result, a->mem);
         bool ok = read_result(a, e.result_type, err);
         if (a->quota->is_exceeded)
-            return explain_quota(a, err);
+            return quota_explain(a->quota, "the series of the response", err);
         if (!ok)
             return false;
     }

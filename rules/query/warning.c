@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/query/warning.h"
 
-// Texts that mark a warning as a harmless annotation of the PromQL engine. They may occur anywhere
-// in the warning, because a querier that forwards it adds a prefix.
-static const str ANNOTATION_MARKS[] = {S("PromQL info"), S("PromQL warning")};
-
 static const str FAILURE_WORDS[] = {
     // Thanos and Prometheus
     S("fetch series"),
@@ -42,10 +38,10 @@ static bool starts_with_failure(str text)
 
 bool warning_reports_missing_data(str warning)
 {
-    for (size_t i = 0; i < ARRAY_LEN(ANNOTATION_MARKS); i++) {
-        if (str_contains(warning, ANNOTATION_MARKS[i]))
-            return false;
-    }
+    // These mark a harmless annotation of the PromQL engine. They may occur anywhere in the
+    // warning, because a querier that forwards it adds a prefix.
+    if (str_contains(warning, S("PromQL info")) || str_contains(warning, S("PromQL warning")))
+        return false;
     bool is_quoted = false; // quoted text is skipped, since a metric may be called "errors"
     for (size_t i = 0; i < warning.n; i++) {
         if (warning.p[i] == '"')

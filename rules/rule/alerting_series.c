@@ -16,8 +16,7 @@ void alert_put_sample(const struct labels *labels, const char *name, const char 
 {
     size_t cap = labels->count + 2;
     struct sorted_labels l = {.items = arena_alloc_raw(out->mem, cap * sizeof(struct label))};
-    for (size_t i = 0; i < labels->count; i++)
-        l.items[l.count++] = (struct label){labels_name_at(labels, i), labels_value_at(labels, i)};
+    l.count = labels_unpack(labels, l.items);
     sorted_labels_put(&l, S("__name__"), str_c(name));
     if (state)
         sorted_labels_put(&l, S("alertstate"), str_c(state));

@@ -122,10 +122,7 @@ static bool counts(struct alerting_rule *r, const struct alert_labels *l, bool i
         a = follow_candidate(r, l, a, &f->quota);
     else if (is_between && alert_is_resolved_everywhere(a))
         alerting_delete(r, take(&a));
-    if (!a || a->state != ALERT_FIRING || map_find(&f->kept_ids, l->id, map_eq_any, NULL))
-        return !is_between;
-    map_insert(&f->kept_ids, l->id, f);
-    return true;
+    return (a && a->state == ALERT_FIRING && map_add(&f->kept_ids, l->id, f)) || !is_between;
 }
 
 static struct series rounded(const struct series *s, const struct query_settings *settings,

@@ -2,6 +2,7 @@
 // stale.h: the series that an evaluation has ended. Their stale markers are created one at a time
 // as they are written, so a shrinking rule needs little memory.
 #pragma once
+#include "base/core/vec.h"
 #include "rules/rule/rule.h"
 
 enum stale_kind {
@@ -12,8 +13,13 @@ enum stale_kind {
     STALE_ALERTS_FOR_STATE,
 };
 
+struct stale_entry {
+    struct labels *labels; // one reference
+    enum stale_kind kind;
+};
+
 struct stale_list {
-    struct buf entries;
+    VEC_MEMBERS(struct stale_entry);
     size_t next;
 };
 

@@ -103,8 +103,7 @@ struct widening {
 // Returns a copy of e in which the selectors have the window.
 static struct mql_expr *widened(struct widening *w, const struct mql_expr *e)
 {
-    struct mql_expr *copy = arena_new(w->mem, struct mql_expr);
-    *copy = *e;
+    struct mql_expr *copy = arena_copy(w->mem, e, 1);
     if (e->kind == MQL_SELECTOR) {
         struct mql_expr *rollup = arena_new(w->mem, struct mql_expr);
         *rollup =
@@ -136,10 +135,7 @@ str graph_with_lookback(str query, dur_ns lookback, struct arena *mem)
     struct widening w = {&scratch, {.kind = MQL_DURATION, .duration = {.text = window}}, false};
     const struct mql_expr *root = mql_parse(query, &scratch, &err);
     const struct mql_expr *changed = root ? widened(&w, root) : NULL;
-    struct buf out = {.mem = mem};
-    if (w.has_changed)
-        buf_put_mql(&out, changed);
-    return buf_str(&out);
+    return w.has_changed ? mql_text(changed, mem) : S("");
 }
 
 // ---- choosing series ----------------------------------------------------------------------------

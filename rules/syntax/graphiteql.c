@@ -6,7 +6,6 @@
 #include "base/text/metricsql/lexer.h"
 #include "base/text/metricsql/node.h"
 #include "base/text/metricsql/number.h"
-#include "base/text/unicode.h"
 
 // The parser prints the canonical text to `out` as it goes, because error texts quote parts of it.
 struct graphite_parser {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/templates/tplfuncs.h"
 
-#include <arpa/inet.h>
 #include <math.h>
 
 #include "base/core/hostport.h"
+#include "base/env/addr.h"
 #include "base/text/encode.h"
 #include "base/text/go/gofmt.h"
 #include "base/text/go/humanize.h"
@@ -173,17 +173,6 @@ static bool fn_to_duration(TPL_ARGS)
 
 // ---- host names -------------------------------------------------------------------------------
 
-static bool is_ip(str host)
-{
-    char text[INET6_ADDRSTRLEN + 1];
-    unsigned char address[16];
-    if (host.n == 0 || host.n >= sizeof(text) || memchr(host.p, '\0', host.n))
-        return false;
-    memcpy(text, host.p, host.n);
-    text[host.n] = '\0';
-    return inet_pton(AF_INET, text, address) == 1 || inet_pton(AF_INET6, text, address) == 1;
-}
-
 static bool fn_strip_port(TPL_ARGS)
 {
     str host, port;
@@ -196,7 +185,7 @@ static bool fn_strip_domain(TPL_ARGS)
     str host = args[0].s, port = S("");
     hostport_split(args[0].s, &host, &port, NULL);
     *ret = args[0];
-    if (is_ip(host))
+    if (addr_parse_ip(host, &(struct addr){0}))
         return true;
     host = str_slice(host, 0, str_find(host, '.'));
     struct buf text = TPL_RESULT(call);
@@ -338,8 +327,7 @@ static bool fn_first(TPL_ARGS)
 
 static str label_of(const struct rule_tpl_metric *m, str name)
 {
-    const struct label *l = label_find(m->labels, m->label_count, name);
-    return l ? l->value : S("");
+    return label_view_value((struct label_view){m->labels, m->label_count}, name);
 }
 
 static bool fn_label(TPL_ARGS)
@@ -360,39 +348,28 @@ static bool fn_strvalue(TPL_ARGS)
     return true;
 }
 
-// A stable merge sort of pointers by the value of one label. `space` has room for `count` pointers.
-static void sort_by_label(const struct rule_tpl_metric **items, size_t count, str name,
-                          const struct rule_tpl_metric **space)
+struct sort_key {
+    str value;
+    size_t index;
+};
+
+static int compare_keys(const void *left, const void *right) // equal values keep their order
 {
-    if (count < 2)
-        return;
-    size_t half = count / 2;
-    sort_by_label(items, half, name, space);
-    sort_by_label(items + half, count - half, name, space);
-    memcpy(space, items, half * sizeof(const struct rule_tpl_metric *));
-    size_t left = 0, right = half, to = 0;
-    while (left < half) {
-        if (right < count && str_cmp(label_of(items[right], name), label_of(space[left], name)) < 0)
-            items[to++] = items[right++];
-        else
-            items[to++] = space[left++];
-    }
+    const struct sort_key *a = left, *b = right;
+    return str_cmp(a->value, b->value) ?: (a->index > b->index) - (a->index < b->index);
 }
 
 static bool fn_sort_by_label(TPL_ARGS)
 {
-    size_t n = args[1].count;
-    size_t bytes = n * sizeof(const struct rule_tpl_metric *);
-    const struct rule_tpl_metric **items = arena_alloc(call->mem, bytes);
-    for (size_t i = 0; i < n; i++) {
-        struct tpl_value item;
-        tpl_list_at(&args[1], i, &item);
-        items[i] = metric_of(&item);
-    }
-    sort_by_label(items, n, args[0].s, arena_alloc(call->mem, bytes));
+    const struct rule_tpl_metric *metrics = args[1].obj;
+    size_t first = args[1].first, n = args[1].count;
+    struct sort_key *keys = arena_array(call->mem, struct sort_key, n + 1);
     struct rule_tpl_metric *sorted = arena_array(call->mem, struct rule_tpl_metric, n);
     for (size_t i = 0; i < n; i++)
-        sorted[i] = *items[i];
+        keys[i] = (struct sort_key){label_of(&metrics[first + i], args[0].s), first + i};
+    qsort(keys, n, sizeof(*keys), compare_keys);
+    for (size_t i = 0; i < n; i++)
+        sorted[i] = metrics[keys[i].index];
     *ret = tpl_list(&RULE_TPL_METRICS, sorted, n);
     return true;
 }
