@@ -7,16 +7,9 @@
 #define NO_SLOTS   "Accepted for compatibility: requests of discovery do not wait for each other"
 #define NO_LICENSE "Accepted for compatibility: no licence is needed"
 
-#define F(name_, type_, member, default_, help_)                                                   \
-    {                                                                                              \
-        {.name = (name_), .type = (type_), .default_text = (default_), .help = (help_)},           \
-            offsetof(struct ignored_flags, member)                                                 \
-    }
+#define F(...) FLAG_ROW(struct ignored_flags, __VA_ARGS__)
 
-static const struct ignored_flag {
-    struct flag flag;
-    size_t offset; // in struct ignored_flags
-} FLAGS[] = {
+static const struct flag_row FLAGS[] = {
     F("blockcache.missesBeforeCaching", FLAG_INT, numbers[0], "2", NO_CACHE),
     F("datasource.idleConnTimeout", FLAG_DUR, durations[0], "50s", NO_POOL),
     F("datasource.maxIdleConnections", FLAG_INT, numbers[1], "100", NO_POOL),
@@ -43,18 +36,7 @@ static const struct ignored_flag {
 
 #undef F
 
-size_t ignored_flags_count(void)
-{
-    return ARRAY_LEN(FLAGS);
-}
-
-void ignored_flags_put(struct flag *to, struct ignored_flags *f)
-{
-    for (size_t i = 0; i < ARRAY_LEN(FLAGS); i++) {
-        to[i] = FLAGS[i].flag;
-        to[i].to = (char *)f + FLAGS[i].offset;
-    }
-}
+const struct flag_table IGNORED_FLAGS = {FLAGS, ARRAY_LEN(FLAGS)};
 
 void ignored_flags_warn(const struct flags *flags, const struct log *log)
 {

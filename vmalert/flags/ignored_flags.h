@@ -3,7 +3,7 @@
 // features that do not exist here, or belong to upstream's paid edition.
 #pragma once
 #include "base/core/log.h"
-#include "base/flags/flags.h"
+#include "vmalert/flags/flag_table.h"
 
 struct ignored_flags {
     bool switches[8];
@@ -12,8 +12,7 @@ struct ignored_flags {
     str texts[4];
 };
 
-size_t ignored_flags_count(void); // the number of flags that ignored_flags_put writes
-void ignored_flags_put(struct flag *to, struct ignored_flags *f);
+extern const struct flag_table IGNORED_FLAGS;
 
 // Logs a warning for each license flag that was set.
 void ignored_flags_warn(const struct flags *flags, const struct log *log);

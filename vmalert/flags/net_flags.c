@@ -3,8 +3,6 @@
 
 #include "base/core/hostport.h"
 #include "base/text/go/gofmt.h"
-#include "base/text/unicode.h"
-#include "base/text/web/url.h"
 
 // ---- addresses ---------------------------------------------------------------------------------
 
@@ -24,9 +22,7 @@ bool net_parse_tls_version(str text, enum httpconf_tls_version *ret, struct err 
             continue;
         return httpconf_parse_tls_version(str_c(NAMES[i]), ret);
     }
-    defer(buf_done) struct buf quoted = {.max = ERR_TEXT_BYTES};
-    buf_put_quoted(&quoted, text);
-    return err_set(err, ERR_INVALID, "unsupported TLS version %.*s", STR(buf_str(&quoted)));
+    return err_set(err, ERR_INVALID, "unsupported TLS version \"%.*s\"", STR(text));
 }
 
 static const struct tls_suite *find_suite(str name)

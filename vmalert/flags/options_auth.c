@@ -102,30 +102,22 @@ struct client_flags client_flags_at(const struct client_flag_lists *lists, size_
 // ---- building the configuration -----------------------------------------------------------------
 
 // Parses a JSON object of strings.
-static bool parse_params(str text, const char *prefix, struct arena *mem, struct yaml_str_map *ret,
-                         struct err *err)
+static bool parse_params(str text, struct arena *mem, struct yaml_str_map *ret, struct err *err)
 {
     if (text.n == 0)
         return true;
     const json *object = json_parse(text, false, mem, err);
-    if (object && !json_is_object(object) && !json_is_null(object)) {
-        err_set(err, ERR_SYNTAX, "json: cannot unmarshal the value into a map of strings");
-        object = NULL;
-    }
-    if (object) {
-        ret->items = arena_array(mem, struct yaml_str_pair, json_count(object));
-        json_each (v, object) {
-            if (!json_is_string(v)) {
-                err_set(err, ERR_SYNTAX, "json: the value of \"%.*s\" is not a string",
-                        STR(json_key(v)));
-                object = NULL;
-                break;
-            }
-            ret->items[ret->count++] = (struct yaml_str_pair){json_key(v), json_str(v)};
-        }
-    }
     if (!object)
-        return err_wrap(err, "cannot parse JSON for -%s.oauth2.endpointParams=<secret>", prefix);
+        return false;
+    if (!json_is_object(object) && !json_is_null(object))
+        return err_set(err, ERR_SYNTAX, "json: cannot unmarshal the value into a map of strings");
+    ret->items = arena_array(mem, struct yaml_str_pair, json_count(object));
+    json_each (v, object) {
+        if (!json_is_string(v))
+            return err_set(err, ERR_SYNTAX, "json: the value of \"%.*s\" is not a string",
+                           STR(json_key(v)));
+        ret->items[ret->count++] = (struct yaml_str_pair){json_key(v), json_str(v)};
+    }
     yaml_str_map_sort(ret);
     return true;
 }
@@ -134,12 +126,8 @@ static bool parse_params(str text, const char *prefix, struct arena *mem, struct
 static struct str_list split_scopes(str text, struct arena *mem)
 {
     struct str_list list = {.items = arena_array(mem, str, text.n + 1)};
-    for (bool more = true; more;) {
-        str one, rest;
-        more = str_cut(text, ';', &one, &rest);
-        list.items[list.count++] = one;
-        text = rest;
-    }
+    for (bool more = true; more;)
+        more = str_cut(text, ';', &list.items[list.count++], &text);
     return list;
 }
 
@@ -164,8 +152,12 @@ bool client_flags_build(struct env *env, const struct client_flags *f, const cha
     if (oauth2.client_secret.n || oauth2.client_secret_file.n)
         auth.oauth2 = &oauth2; // a client ID alone does not enable OAuth2
     struct httpconf *conf = arena_new(mem, struct httpconf);
-    if (!parse_params(f->oauth2_endpoint_params, prefix, mem, &oauth2.endpoint_params, err) ||
-        !client_auth_build(&auth, mem, conf, err))
+    if (!parse_params(f->oauth2_endpoint_params, mem, &oauth2.endpoint_params, err))
+        return err_wrap(
+            err,
+            "failed to configure auth: cannot parse JSON for -%s.oauth2.endpointParams=<secret>",
+            prefix);
+    if (!client_auth_build(&auth, mem, conf, err))
         return err_wrap(err, "failed to configure auth");
     if (!client_auth_read_ca(env, conf, mem, err))
         return err_wrap(err, "failed to configure TLS");

@@ -19,16 +19,15 @@ static bool is_reference(str source)
 
 static void complain(const struct password *p, const struct err *why)
 {
-    defer(buf_done) struct buf shown = {0}, quoted = {0};
+    defer(buf_done) struct buf shown = {0};
     if (is_file(p->source))
         buf_put(&shown, p->source);
     else
         buf_put_hidden_url(&shown, p->source, p->source);
-    buf_put_quoted(&quoted, buf_str(&shown));
     log_printf(&p->env->log, LOG_ERROR, LOG_WHERE,
                "flagutil: fall back to the previous password for -%s, which cannot be refreshed "
-               "from %.*s: %.*s",
-               p->flag, STR(buf_str(&quoted)), STR(err_str(why)));
+               "from \"%.*s\": %.*s",
+               p->flag, STR(buf_str(&shown)), STR(err_str(why)));
 }
 
 static void take_value(struct password *p, str text)

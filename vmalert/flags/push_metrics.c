@@ -4,26 +4,14 @@
 #include "base/core/alloc.h"
 #include "base/env/http_client.h"
 #include "base/service/client_auth.h"
-#include "base/text/unicode.h"
 #include "base/text/web/shown_url.h"
 #include "base/text/web/url.h"
 
 // ---- flags -------------------------------------------------------------------------------------
 
-#define F(name_, type_, member, default_, help_, ...)                                              \
-    {                                                                                              \
-        {.name = (name_),                                                                          \
-         .type = (type_),                                                                          \
-         .default_text = (default_),                                                               \
-         .help = (help_),                                                                          \
-         __VA_ARGS__},                                                                             \
-            offsetof(struct push_flags, member)                                                    \
-    }
+#define F(...) FLAG_ROW(struct push_flags, __VA_ARGS__)
 
-static const struct push_flag {
-    struct flag flag; // push_flags_put fills in flag.to, the address of the value
-    size_t offset;
-} FLAGS[] = {
+static const struct flag_row FLAGS[] = {
     F("pushmetrics.disableCompression", FLAG_BOOL, disable_compression, "false",
       "Accepted for compatibility: what is pushed is not compressed"),
     F("pushmetrics.extraLabel", FLAG_STRS, extra_labels, NULL,
@@ -39,18 +27,7 @@ static const struct push_flag {
 
 #undef F
 
-size_t push_flags_count(void)
-{
-    return ARRAY_LEN(FLAGS);
-}
-
-void push_flags_put(struct flag *to, struct push_flags *f)
-{
-    for (size_t i = 0; i < ARRAY_LEN(FLAGS); i++) {
-        to[i] = FLAGS[i].flag;
-        to[i].to = (char *)f + FLAGS[i].offset;
-    }
-}
+const struct flag_table PUSH_FLAGS = {FLAGS, ARRAY_LEN(FLAGS)};
 
 // ---- lifecycle ----------------------------------------------------------------------------------
 
@@ -90,10 +67,9 @@ static struct metric_family *family(struct metrics *m, enum metric_kind kind, co
 
 static void init_target(struct push_metrics *p, struct push_target *t, str url, struct metrics *m)
 {
-    struct buf shown = {0};
+    struct buf shown = {.mem = &p->mem};
     buf_put_hidden_url_at(&shown, url, url, (size_t)(t - p->targets));
-    *t = (struct push_target){.owner = p, .url = url, .shown = arena_str(&p->mem, buf_str(&shown))};
-    buf_done(&shown);
+    *t = (struct push_target){.owner = p, .url = url, .shown = buf_str(&shown)};
     t->pushes =
         metric_get(family(m, METRIC_COUNTER, "metrics_push_total", "Pushes of metrics"), &t->shown);
     t->errors = metric_get(
@@ -112,7 +88,7 @@ static void init_target(struct push_metrics *p, struct push_target *t, str url, 
 
 static bool check(const struct push_flags *f, struct err *err)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct url url;
     bool ok =
         f->interval > 0 || err_set(err, ERR_INVALID, "-pushmetrics.interval must be positive");
@@ -121,17 +97,7 @@ static bool check(const struct push_flags *f, struct err *err)
              (str_eq(url.scheme, S("http")) || str_eq(url.scheme, S("https")) ||
               err_set(err, ERR_INVALID, "unsupported scheme \"%.*s\"; expecting http or https",
                       STR(url.scheme)));
-    arena_done(&mem);
     return ok || err_wrap(err, "cannot initialize pushmetrics");
-}
-
-static void join_labels(struct push_metrics *p, const struct flag_strs *labels)
-{
-    struct buf b = {0};
-    for (size_t i = 0; i < labels->count; i++)
-        buf_printf(&b, "%s%.*s", i ? "," : "", STR(labels->items[i]));
-    p->labels = arena_str(&p->mem, buf_str(&b));
-    buf_done(&b);
 }
 
 static bool read_headers(struct push_metrics *p, const struct flag_strs *flag, struct err *err)
@@ -168,7 +134,9 @@ struct push_metrics *push_metrics_new(struct env *env, const struct push_flags *
         push_metrics_free(p);
         return NULL;
     }
-    join_labels(p, &f->extra_labels);
+    struct buf labels = {.mem = &p->mem};
+    buf_put_joined(&labels, f->extra_labels.items, f->extra_labels.count, ",");
+    p->labels = buf_str(&labels);
     p->targets = mem_array(struct push_target, f->urls.count);
     for (; p->count < f->urls.count; p->count++)
         init_target(p, &p->targets[p->count], f->urls.items[p->count], metrics);
@@ -193,9 +161,8 @@ void push_metrics_free(struct push_metrics *p)
 // Splitting into lines is safe, because an exposition escapes newlines in values.
 void buf_put_labelled(struct buf *b, str exposition, str labels)
 {
-    str line, rest = exposition;
-    while (rest.n > 0) {
-        str_cut(rest, '\n', &line, &rest);
+    while (exposition.n > 0) {
+        str line = str_take_until(&exposition, '\n');
         size_t brace = str_find(line, '{'), space = str_find(line, ' ');
         if (labels.n == 0 || line.n == 0 || line.p[0] == '#')
             buf_put(b, line);
@@ -223,18 +190,16 @@ static void on_pushed(void *owner, const struct http_response *response, const s
 {
     struct push_target *t = owner;
     struct push_metrics *p = t->owner;
-    defer(buf_done) struct buf body = {.max = ERR_TEXT_BYTES};
     t->call = NULL;
     vmrange_observe(t->duration, dur_to_seconds(env_mono(p->env) - t->began));
     if (!response || response->status / 100 != 2) {
         metric_inc(t->errors);
         if (response)
-            buf_put_quoted(&body, response->body);
-        if (response)
             log_printf(&p->env->log, LOG_ERROR, LOG_WHERE,
                        "failed to push metrics to \"%.*s\": unexpected status code in response "
-                       "from \"%.*s\": %d; expecting 2xx; response body: %.*s",
-                       STR(t->shown), STR(t->shown), response->status, STR(buf_str(&body)));
+                       "from \"%.*s\": %d; expecting 2xx; response body: \"%.*s\"",
+                       STR(t->shown), STR(t->shown), response->status,
+                       STR(str_slice(response->body, 0, ERR_TEXT_BYTES)));
         else
             log_printf(&p->env->log, LOG_ERROR, LOG_WHERE,
                        "failed to push metrics to \"%.*s\": %.*s", STR(t->shown),

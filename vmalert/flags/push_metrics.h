@@ -5,8 +5,8 @@
 // skipped if the previous one to that URL is still running. Thread: core.
 #pragma once
 #include "base/env/env.h"
-#include "base/flags/flags.h"
 #include "base/metrics/metrics.h"
+#include "vmalert/flags/flag_table.h"
 
 #define PUSH_METRICS_END_TIMEOUT DUR_SECONDS(5) // the timeout of the final push
 
@@ -16,8 +16,7 @@ struct push_flags {
     bool disable_compression; // ignored: pushes are never compressed
 };
 
-size_t push_flags_count(void); // the number of flags that push_flags_put writes
-void push_flags_put(struct flag *to, struct push_flags *f);
+extern const struct flag_table PUSH_FLAGS;
 
 struct push_metrics;
 

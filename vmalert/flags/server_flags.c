@@ -8,16 +8,9 @@
 
 // ---- the table ---------------------------------------------------------------------------------
 
-#define F(name_, type_, member, default_, help_)                                                   \
-    {                                                                                              \
-        {.name = (name_), .type = (type_), .default_text = (default_), .help = (help_)},           \
-            offsetof(struct server_flags, member)                                                  \
-    }
+#define F(...) FLAG_ROW(struct server_flags, __VA_ARGS__)
 
-static const struct server_flag {
-    struct flag flag; // server_flags_put fills in flag.to, the address of the value
-    size_t offset;    // in struct server_flags
-} FLAGS[] = {
+static const struct flag_row FLAGS[] = {
     F("enableTCP6", FLAG_BOOL, enable_tcp6, "false",
       "Whether to listen on IPv6 addresses as well; by default only IPv4 is served"),
     F("flagsAuthKey", FLAG_STR, flags_auth_key, "",
@@ -91,18 +84,7 @@ static const struct server_flag {
 
 #undef F
 
-size_t server_flags_count(void)
-{
-    return ARRAY_LEN(FLAGS);
-}
-
-void server_flags_put(struct flag *to, struct server_flags *f)
-{
-    for (size_t i = 0; i < ARRAY_LEN(FLAGS); i++) {
-        to[i] = FLAGS[i].flag;
-        to[i].to = (char *)f + FLAGS[i].offset;
-    }
-}
+const struct flag_table SERVER_FLAGS = {FLAGS, ARRAY_LEN(FLAGS)};
 
 size_t server_flags_address_count(const struct server_flags *f)
 {
@@ -226,20 +208,16 @@ bool server_flags_tls(const struct server_flags *f, size_t index, struct arena *
 
 bool server_flags_wrap_tls(const struct server_flags *f, size_t index, struct err *err)
 {
-    defer(buf_done) struct buf text = {.max = ERR_TEXT_BYTES};
-    buf_put(&text, S("cannot load TLS cert from -tlsCertFile="));
-    buf_put_quoted(&text, flag_strs_at(&f->tls_cert_file, index));
-    buf_put(&text, S(", -tlsKeyFile="));
-    buf_put_quoted(&text, key_file_at(f, index));
-    buf_put(&text, S(", -tlsMinVersion="));
-    buf_put_quoted(&text, flag_strs_at(&f->tls_min_version, index));
-    buf_put(&text, S(", -tlsCipherSuites=["));
+    defer(buf_done) struct buf suites = {.max = ERR_TEXT_BYTES};
     for (size_t i = 0; i < f->tls_cipher_suites.count; i++) {
-        buf_put(&text, i ? S(" ") : S(""));
-        buf_put_quoted(&text, f->tls_cipher_suites.items[i]);
+        buf_put(&suites, i ? S(" ") : S(""));
+        buf_put_quoted(&suites, f->tls_cipher_suites.items[i]);
     }
-    buf_put_c(&text, ']');
-    return err_wrap(err, "%.*s", STR(buf_str(&text)));
+    return err_wrap(err,
+                    "cannot load TLS cert from -tlsCertFile=\"%.*s\", -tlsKeyFile=\"%.*s\", "
+                    "-tlsMinVersion=\"%.*s\", -tlsCipherSuites=[%.*s]",
+                    STR(flag_strs_at(&f->tls_cert_file, index)), STR(key_file_at(f, index)),
+                    STR(flag_strs_at(&f->tls_min_version, index)), STR(buf_str(&suites)));
 }
 
 str server_flags_path_prefix(const struct server_flags *s)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // server_flags.h: the flags of vmalert's HTTP servers: addresses, TLS and authentication.
 #pragma once
-#include "base/flags/flags.h"
 #include "base/model/tlsconf.h"
+#include "vmalert/flags/flag_table.h"
 
 #define SERVER_FLAGS_LISTEN ":8880" // the default of -httpListenAddr
 
@@ -28,9 +28,7 @@ struct server_flags {
     str flags_auth_key, metrics_auth_key, pprof_auth_key, reload_auth_key;
 };
 
-// Returns the number of flags that server_flags_put writes.
-size_t server_flags_count(void);
-void server_flags_put(struct flag *to, struct server_flags *f);
+extern const struct flag_table SERVER_FLAGS;
 
 // The listen addresses are those of -httpListenAddr, or the default.
 size_t server_flags_address_count(const struct server_flags *f);
