@@ -79,12 +79,6 @@ static int complain(const struct err *err)
     return EXIT_PLAIN;
 }
 
-static void on_urls(void *owner)
-{
-    struct program *p = owner;
-    env_uv_stop(p->env);
-}
-
 static void on_stopped(void *owner)
 {
     struct program *p = owner;
@@ -145,15 +139,13 @@ static void log_flags(const struct env *env, const struct vmalert_options *opt)
                TOCSIN_COMMIT);
     log_printf(&env->log, LOG_INFO, LOG_WHERE, "command-line flags");
     for (size_t i = 0; i < flags->count; i++) {
-        struct buf value = {0}, quoted = {0};
+        defer(buf_done) struct buf value = {0}, quoted = {0};
         if (!flags->items[i].is_set || !*flags->items[i].is_set)
             continue;
         buf_put_flag_value(&value, &flags->items[i], opt);
         buf_put_quoted(&quoted, buf_str(&value));
         log_printf(&env->log, LOG_INFO, LOG_WHERE, "  -%s=%.*s", flags->items[i].name,
                    STR(buf_str(&quoted)));
-        buf_done(&value);
-        buf_done(&quoted);
     }
     ignored_flags_warn(flags, &env->log);
 }
@@ -269,7 +261,7 @@ static bool start(struct program *p, struct vmalert_options *opt, struct err *er
 {
     if (!vmalert_read_datasources(p->env, opt, err))
         return false;
-    struct rule_urls *urls = rule_urls_new(p->env, &opt->rule, on_urls, p);
+    struct rule_urls *urls = rule_urls_new(p->env, &opt->rule, on_stopped, p);
     if (urls)
         env_uv_run(p->env);
     opt->rule_urls = urls;
@@ -374,7 +366,7 @@ static int read_flags(struct vmalert_options *opt, struct flags *flags, int argc
     for (int i = 1; i < argc; i++) {
         defer(buf_done) struct buf text = {0};
         str arg = str_c(argv[i]);
-        if (str_eq(arg, S("-h")) || str_eq(arg, S("-help")) || str_eq(arg, S("--help")))
+        if (str_is_one_of(arg, "-h -help --help"))
             vmalert_help(flags, console_has_colours(STDOUT_FILENO), &text);
         if (text.n || flags_put_info_go(flags, arg, TOCSIN_VERSION, &text)) {
             fwrite(text.p, 1, text.n, stdout);

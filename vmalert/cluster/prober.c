@@ -14,8 +14,7 @@ static void slot_release(struct prober_slot *slot, dur_ns pause)
     take(&slot->probe)->slot = NULL;
     slot->query = NULL;
     env_timer_cancel(slot->prober->opt.env, &slot->timer);
-    timer_init(&slot->timer, start_next, slot);
-    env_timer_after(slot->prober->opt.env, &slot->timer, pause);
+    env_timer_start(slot->prober->opt.env, &slot->timer, pause, start_next, slot);
 }
 
 // Records a probe's result. The group is not probed again until the member that evaluates it has
@@ -67,8 +66,8 @@ static void start_next(void *owner)
     p->started++;
     probe->slot = slot;
     slot->query = p->opt.datasource->start(p->opt.datasource->owner, &request, on_response, slot);
-    timer_init(&slot->timer, on_timeout, slot);
-    env_timer_after(p->opt.env, &slot->timer, MIN(conf->interval, PROBER_TIMEOUT_MAX));
+    env_timer_start(p->opt.env, &slot->timer, MIN(conf->interval, PROBER_TIMEOUT_MAX), on_timeout,
+                    slot);
 }
 
 void prober_request(struct probe *probe)

@@ -152,8 +152,7 @@ bool report_read(struct report *r, str bytes, struct err *err)
     *r = fresh;
     if (!are_new)
         return true;
-    buf_clear(&r->groups);
-    buf_put(&r->groups, groups);
+    buf_set(&r->groups, groups);
     if (!has_same_keys)
         index_names(r);
     return true;

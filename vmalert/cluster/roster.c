@@ -139,12 +139,10 @@ static void poll_peer(void *owner)
     struct peer *p = owner;
     const struct roster *r = p->roster;
     defer(buf_done) struct buf path = {0};
-    buf_put(&path, S(ROSTER_REPORT_PATH "?format=2&known=")); // 0.5.0 needs the format
-    buf_put_u64(&path, p->report.groups_sum);
-    if (!r->opt.own->is_leaving) {
-        buf_put(&path, S("&life="));
-        buf_put_u64(&path, r->opt.own->life);
-    }
+    buf_printf(&path, ROSTER_REPORT_PATH "?format=2&known=%llu", // 0.5.0 needs the format
+               (unsigned long long)p->report.groups_sum);
+    if (!r->opt.own->is_leaving)
+        buf_printf(&path, "&life=%llu", (unsigned long long)r->opt.own->life);
     const struct http_request request = {
         .url = buf_str(&path), .timeout = r->opt.timeout, .response_bytes_max = REPORT_BYTES_MAX};
     p->polled_at = env_mono(r->env);
@@ -196,8 +194,7 @@ static bool peer_add(struct roster *r, const struct roster_search *search, str u
     p->search = search;
     p->url = arena_str(&p->mem, url);
     p->shown = buf_str(&shown);
-    timer_init(&p->timer, poll_peer, p);
-    env_timer_after(r->env, &p->timer, 0);
+    env_timer_start(r->env, &p->timer, 0, poll_peer, p);
     return true;
 }
 
@@ -226,9 +223,7 @@ static void on_found(void *owner, const str *addresses, size_t count)
         struct peer *p = r->peers[i];
         if (p->search != search)
             continue;
-        p->is_lost = true;
-        for (size_t j = 0; j < count; j++)
-            p->is_lost &= !str_eq(urls[j], p->url);
+        p->is_lost = !str_is_among(p->url, urls, count);
     }
     roster_tidy(r);
     for (size_t i = 0; i < count && err.code == ERR_NONE; i++) {
@@ -289,8 +284,7 @@ void roster_done(struct roster *r)
 {
     while (r->count)
         peer_remove(r, 0);
-    list_each_safe (node, &r->searches) {
-        struct roster_search *search = list_item(node, struct roster_search, link);
+    list_each_item_safe (struct roster_search, search, &r->searches, link) {
         sd_finder_free(search->finder);
         mem_free(search);
     }

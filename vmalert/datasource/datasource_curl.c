@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/datasource/datasource_curl.h"
 
-#include "base/core/alloc.h"
 #include "base/service/client_auth.h"
+#include "base/text/encode.h"
 #include "base/text/web/secrets.h"
 #include "base/text/web/shown_url.h"
 
@@ -20,39 +20,28 @@ static void put_curl_url(struct buf *b, str text, bool show)
 static void put_shell_quoted(struct buf *b, str s)
 {
     buf_put_c(b, '\'');
-    for (size_t i = 0; i < s.n; i++) {
-        if (s.p[i] == '\'')
-            buf_put(b, S("'\\''"));
-        else
-            buf_put_c(b, s.p[i]);
-    }
+    static const struct substitutes QUOTE = {{['\''] = "'\\''"}};
+    buf_put_substituted(b, s, &QUOTE);
     buf_put_c(b, '\'');
-}
-
-static int compare_headers(const void *a, const void *b)
-{
-    return str_cmp((*(const struct http_header *const *)a)->name,
-                   (*(const struct http_header *const *)b)->name);
 }
 
 void buf_put_curl(struct buf *b, str method, str url, const struct http_header *headers,
                   size_t count, bool show)
 {
-    struct buf shown = {0};
-    const struct http_header **order = mem_array(const struct http_header *, count + 1);
-    for (size_t i = 0; i < count; i++)
-        order[i] = &headers[i];
-    qsort(order, count, sizeof(*order), compare_headers);
+    defer(arena_done) struct arena mem = {0};
+    struct buf shown = {.mem = &mem};
+    struct http_header *order = arena_copy(&mem, headers, count);
+    qsort(order, count, sizeof(*order), str_cmp_items); // by name, the first member
 
     buf_put(b, S("curl "));
     if (str_starts(url, S("https:")))
         buf_put(b, S("-k "));
     buf_printf(b, "-X %.*s ", STR(method));
     for (size_t i = 0; i < count; i++) {
-        bool is_hidden = !show && is_secret_name(order[i]->name);
+        bool is_hidden = !show && is_secret_name(order[i].name);
         buf_clear(&shown);
-        buf_printf(&shown, "%.*s: %.*s", STR(order[i]->name),
-                   STR(is_hidden ? S(SECRETS_MASK) : order[i]->value));
+        buf_printf(&shown, "%.*s: %.*s", STR(order[i].name),
+                   STR(is_hidden ? S(SECRETS_MASK) : order[i].value));
         buf_put(b, S("-H "));
         put_shell_quoted(b, buf_str(&shown));
         buf_put_c(b, ' ');
@@ -60,8 +49,6 @@ void buf_put_curl(struct buf *b, str method, str url, const struct http_header *
     buf_clear(&shown);
     put_curl_url(&shown, url, show);
     put_shell_quoted(b, buf_str(&shown));
-    buf_done(&shown);
-    mem_free(order);
 }
 
 void buf_put_datasource_curl(struct buf *b, const struct http_datasource_options *opt,

@@ -62,11 +62,7 @@ static bool target_init(struct datasource_target *t, const struct http_datasourc
     if (!url_parse_hidden(t->opt.url, mem, &t->base, err) ||
         (opt->has_tenants && !tenant_check_path(t->base.path, S("/select/"), err)))
         return false;
-    struct http_header *headers = arena_array(mem, struct http_header, opt->header_count + 1);
-    for (size_t i = 0; i < opt->header_count; i++)
-        headers[i] = (struct http_header){arena_str(mem, opt->headers[i].name),
-                                          arena_str(mem, opt->headers[i].value)};
-    t->opt.headers = headers;
+    t->opt.headers = http_headers_copy(opt->headers, opt->header_count, mem);
     t->base.path = str_trim_right(t->base.path, '/');
     t->base.raw_path = (str){0};
     url_params_parse(t->base.raw_query, mem, &t->base_params);
@@ -254,12 +250,11 @@ static void on_read(void *job)
         query_end(q, q->problem.code == ERR_NONE ? &q->result : NULL, &q->problem);
         return;
     }
-    struct buf url = {0};
+    defer(buf_done) struct buf url = {0};
     put_url(&url, q);
     mask_problem(q);
     err_wrap(&q->problem, "failed to parse response");
     err_wrap(&q->problem, "error parsing response from \"%.*s\"", STR(buf_str(&url)));
-    buf_done(&url);
     query_end(q, NULL, &q->problem);
 }
 
@@ -301,7 +296,7 @@ static void on_response(void *owner, const struct http_response *response, const
         query_send(q);
         return;
     }
-    struct buf url = {0};
+    defer(buf_done) struct buf url = {0};
     struct err err = ERR_INIT;
     put_url(&url, q);
     if (response) {
@@ -316,7 +311,6 @@ static void on_response(void *owner, const struct http_response *response, const
                  q->is_second_try ? "second attempt: " : "", q->kind == QUERY_EXPR ? "Post" : "Get",
                  STR(buf_str(&url)));
     }
-    buf_done(&url);
     query_end(q, NULL, &err);
 }
 

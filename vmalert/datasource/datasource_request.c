@@ -74,12 +74,8 @@ static void put_time(struct param_list *l, struct env *env, str name, time_ns t)
 // The step is sent in whole seconds, the only form that all servers accept.
 static void put_step(struct param_list *l, dur_ns step)
 {
-    struct buf text = {.mem = l->mem};
-    if (step <= 0)
-        return;
-    buf_put_i64(&text, step / DUR_SECONDS(1));
-    buf_put_c(&text, 's');
-    params_set(l, S("step"), buf_str(&text));
+    if (step > 0)
+        params_set(l, S("step"), arena_printf(l->mem, "%llds", (long long)(step / DUR_SECONDS(1))));
 }
 
 static void put_instant_params(struct param_list *l, struct env *env,
@@ -165,16 +161,12 @@ static str place_expr(struct param_list *l, str text)
 
 static str expr_path(const struct query_request *r)
 {
-    switch (r->type) {
-    case RULE_PROMETHEUS:
-        return r->is_range ? S("/api/v1/query_range") : S("/api/v1/query");
-    case RULE_GRAPHITE:
+    if (r->type == RULE_GRAPHITE)
         return S("/render");
-    case RULE_VLOGS:
+    if (r->type == RULE_VLOGS)
         return r->is_range ? S("/select/logsql/stats_query_range")
                            : S("/select/logsql/stats_query");
-    }
-    return (str){0};
+    return r->is_range ? S("/api/v1/query_range") : S("/api/v1/query");
 }
 
 static str api_path(const struct query_request *r, struct arena *mem)

@@ -1,20 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/load/file_glob.h"
 
-#include "base/core/alloc.h"
 #include "base/core/path.h"
 #include "base/core/vec.h"
 
 struct paths {
-    str *items; // heap
-    size_t count, cap;
+    VEC_MEMBERS(str); // in search.mem
 };
 
 struct search {
     struct env *env;
     struct arena *mem;
-    struct paths patterns, found;
-    VEC(str) unlisted; // in mem
+    struct paths patterns, found, unlisted;
     size_t lookups;
 };
 
@@ -77,7 +74,7 @@ static bool expand_braces(struct search *q, str s, struct err *err)
         if (q->patterns.count == FILE_GLOB_PATTERNS_MAX)
             return err_set(err, ERR_LIMIT, "more than %d alternatives in a pattern",
                            FILE_GLOB_PATTERNS_MAX);
-        vec_push(&q->patterns, s);
+        vec_push_in(&q->patterns, q->mem, s);
         return true;
     }
     size_t close = open;
@@ -138,7 +135,7 @@ static bool find_files(struct search *q, str pattern, struct err *err)
         if (!look_up(q, pattern, &paths, &count, err))
             return false;
         for (size_t i = 0; i < count; i++)
-            vec_push(&q->found, paths[i]);
+            vec_push_in(&q->found, q->mem, paths[i]);
         return true;
     }
     str directories = str_slice(pattern, 0, stars), rest = str_skip(pattern, stars + 3);
@@ -178,9 +175,8 @@ static bool is_revision(str name)
 
 static bool is_in_revision(str path)
 {
-    for (str name, rest = path; rest.n;) {
-        str_cut(rest, '/', &name, &rest);
-        if (is_revision(name))
+    while (path.n) {
+        if (is_revision(str_take_until(&path, '/')))
             return true;
     }
     return false;
@@ -232,23 +228,21 @@ bool file_glob_all(struct env *env, str pattern, struct arena *mem, struct glob_
         return err_set(err, ERR_LIMIT, "a pattern of more than %d bytes", FILE_GLOB_BYTES_MAX);
     if (!is_valid(pattern))
         return err_set(err, ERR_SYNTAX, "syntax error in pattern");
-    bool ok = expand_braces(&q, pattern, err);
-    for (size_t i = 0; i < q.patterns.count && ok; i++)
-        ok = find_files(&q, path_clean(q.patterns.items[i], mem), err);
-    if (ok) {
-        q.found.count = q.found.items ? sort_unique(q.found.items, q.found.count) : 0;
-        *ret =
-            (struct glob_result){.paths = arena_array(mem, str, q.found.count + 1),
-                                 .unlisted = q.unlisted.items,
-                                 .unlisted_count = sort_unique(q.unlisted.items, q.unlisted.count)};
-        for (size_t i = 0; q.found.items && i < q.found.count; i++) {
-            if (!is_second_name(&q, pattern, q.found.items[i], &q.found))
-                ret->paths[ret->count++] = q.found.items[i];
-        }
+    if (!expand_braces(&q, pattern, err))
+        return false;
+    for (size_t i = 0; i < q.patterns.count; i++) {
+        if (!find_files(&q, path_clean(q.patterns.items[i], mem), err))
+            return false;
     }
-    mem_free(q.patterns.items);
-    mem_free(q.found.items);
-    return ok;
+    q.found.count = sort_unique(q.found.items, q.found.count);
+    *ret = (struct glob_result){.paths = arena_array(mem, str, q.found.count + 1),
+                                .unlisted = q.unlisted.items,
+                                .unlisted_count = sort_unique(q.unlisted.items, q.unlisted.count)};
+    for (size_t i = 0; q.found.items && i < q.found.count; i++) {
+        if (!is_second_name(&q, pattern, q.found.items[i], &q.found))
+            ret->paths[ret->count++] = q.found.items[i];
+    }
+    return true;
 }
 
 bool file_glob(struct env *env, str pattern, struct arena *mem, str **ret, size_t *ret_count,

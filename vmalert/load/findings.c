@@ -28,18 +28,11 @@ static void report_done(struct findings_report *r)
 
 // ---- on the worker -----------------------------------------------------------------------------
 
-static void put_id(struct json_writer *w, const char *key, uint64_t id)
-{
-    char text[24];
-    int n = snprintf(text, sizeof(text), "%llu", (unsigned long long)id);
-    json_member_str(w, key, str_from(text, (size_t)n));
-}
-
 void findings_put_json(struct json_writer *w, const struct lint_finding *finding)
 {
     json_object_begin(w);
-    put_id(w, "group_id", finding->group->id);
-    put_id(w, "rule_id", finding->rule->id);
+    json_member_id(w, "group_id", finding->group->id);
+    json_member_id(w, "rule_id", finding->rule->id);
     json_member_u64(w, "line", finding->rule->lines.first);
     lint_finding_put_json(w, finding);
     json_object_end(w);
@@ -79,22 +72,15 @@ static void check(void *owner)
 // lint comments in place. The strings are shared.
 static const struct group_conf *shallow_copy(const struct group_conf *g, struct arena *mem)
 {
-    struct group_conf *copy = arena_new(mem, struct group_conf);
-    struct rule_conf *rules = arena_array(mem, struct rule_conf, g->rule_count + 1);
-    for (size_t i = 0; i < g->rule_count; i++)
-        rules[i] = g->rules[i];
-    *copy = *g;
-    copy->rules = rules;
+    struct group_conf *copy = arena_copy(mem, g, 1);
+    copy->rules = arena_copy(mem, g->rules, g->rule_count);
     return copy;
 }
 
 static struct rule_template_env copy_templates(const struct rule_template_env *from,
                                                struct arena *mem)
 {
-    struct label *labels = arena_array(mem, struct label, from->external_label_count + 1);
-    for (size_t i = 0; i < from->external_label_count; i++)
-        labels[i] = (struct label){arena_str(mem, from->external_labels[i].name),
-                                   arena_str(mem, from->external_labels[i].value)};
+    struct label *labels = label_array_copy(from->external_labels, from->external_label_count, mem);
     return (struct rule_template_env){.base = from->base,
                                       .external_labels = labels,
                                       .external_label_count = from->external_label_count};
@@ -121,17 +107,15 @@ static void start_job(struct findings *f)
 static void deliver(struct findings *f, struct findings_job *job)
 {
     f->job = NULL;
-    list_each_safe (link, &f->requests) {
-        struct findings_request *request = list_item(link, struct findings_request, link);
+    list_each_item_safe (struct findings_request, request, &f->requests, link) {
         if (request->version > job->version)
             break;
-        list_remove(link);
+        list_remove(&request->link);
         request->on_report(request, &job->report);
     }
     if (job->version == f->version) {
-        f->report = job->report;
+        f->report = take(&job->report);
         f->has_report = true;
-        job->report = (struct findings_report){0};
     } else if (!list_is_empty(&f->requests)) {
         start_job(f);
     }

@@ -89,11 +89,6 @@ void buf_put_rule_source(struct buf *b, const struct rule_source *source)
 
 // ---- reading -----------------------------------------------------------------------------------
 
-static bool is_named(const void *item, const void *key)
-{
-    return str_eq(((const struct rule_file_text *)item)->name, *(const str *)key);
-}
-
 bool rule_reader_init(struct rule_reader *r, struct env *env, const struct vmalert_options *opt,
                       bool is_quiet, const struct rule_urls *urls, struct err *err)
 {
@@ -143,7 +138,7 @@ static bool read_file(struct rule_reader *r, str path, str source, struct err *e
     uint64_t hash = hash_seeded(r->seed, path);
     defer(buf_done) struct buf raw = {0};
     str text;
-    struct rule_file_text *known = map_find(&r->by_name, hash, is_named, &path);
+    struct rule_file_text *known = map_find(&r->by_name, hash, map_eq_str, &path);
     if (known) { // two items of -rule match this file
         known->error = arena_printf(
             &r->mem, "duplicate found for file name \"%.*s\": file names must be unique",
@@ -178,7 +173,7 @@ static bool read_source(struct rule_reader *r, str text, struct err *err)
     if (found.count == 0 && file_glob_is_literal(source.pattern) &&
         !str_list_has((struct str_list){r->missing.items, r->missing.count}, source.pattern))
         vec_push_in(&r->missing, &r->mem, source.pattern);
-    defer(buf_done) struct buf name = {0}, quoted = {0}, took = {0};
+    defer(buf_done) struct buf name = {0}, quoted = {0};
     buf_put_rule_source(&name, &source);
     buf_put_quoted(&quoted, buf_str(&name));
     str shown = buf_str(&quoted);
@@ -191,11 +186,9 @@ static bool read_source(struct rule_reader *r, str text, struct err *err)
     }
     for (size_t i = 0; i < found.unlisted_count; i++)
         vec_push_in(&r->unlisted, &r->mem, found.unlisted[i]);
-    buf_put_dur_go(&took, env_mono(r->env) - began);
     if (!r->is_quiet)
-        log_printf(&r->env->log, LOG_INFO, LOG_WHERE,
-                   "finished reading %zu files in %.*s from %.*s", found.count, STR(buf_str(&took)),
-                   STR(shown));
+        log_printf(&r->env->log, LOG_INFO, LOG_WHERE, "finished reading %zu files in %s from %.*s",
+                   found.count, dur_text(env_mono(r->env) - began).c, STR(shown));
     return true;
 }
 
@@ -208,7 +201,7 @@ static bool add_unlisted(struct rule_reader *r, str directory, struct err *err)
     for (size_t i = 0; i < r->running_files.count; i++) {
         str path = r->running_files.items[i];
         uint64_t hash = hash_seeded(r->seed, path);
-        if (!glob_is_below(path, directory) || map_find(&r->by_name, hash, is_named, &path))
+        if (!glob_is_below(path, directory) || map_find(&r->by_name, hash, map_eq_str, &path))
             continue;
         add_file(r, hash, arena_str(&r->mem, path), S(""), why);
     }
@@ -254,7 +247,7 @@ static void wrap_with_sources(const struct vmalert_options *opt, struct err *err
 static bool is_read_by_other_name(struct rule_reader *r, str path)
 {
     str other = file_glob_mounted_name(path, &r->mem);
-    return other.n && map_find(&r->by_name, hash_seeded(r->seed, other), is_named, &other);
+    return other.n && map_find(&r->by_name, hash_seeded(r->seed, other), map_eq_str, &other);
 }
 
 struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set *templates,
@@ -355,10 +348,9 @@ void rule_reader_warn(const struct rule_reader *r, const struct rule_files *pars
     show_remarks(r, parsed);
     if (parsed->group_count > 0 || parsed->invalid_count > 0)
         return;
-    struct buf names = {0};
+    defer(buf_done) struct buf names = {0};
     put_sources(&names, r->opt, ';');
     log_printf(&r->env->log, LOG_WARN, LOG_WHERE, "no groups found in %.*s", STR(buf_str(&names)));
-    buf_done(&names);
 }
 
 // Also frees the reader.
@@ -405,12 +397,11 @@ struct rule_files *load_rules_to_run(struct env *env, const struct vmalert_optio
 static bool parse_template_file(struct env *env, str path, struct tpl_set *set, struct xxh64 *sum,
                                 struct err *err)
 {
-    struct buf text = {0};
+    defer(buf_done) struct buf text = {0};
     bool ok = env_file_read(env, path, TPL_TEXT_BYTES_MAX, &text, err) &&
               tpl_parse(set, path_base(path), buf_str(&text), err);
     xxh64_update(sum, path);
     xxh64_update(sum, buf_str(&text));
-    buf_done(&text);
     return ok;
 }
 
@@ -418,7 +409,7 @@ struct tpl_set *load_templates(struct env *env, const struct vmalert_options *op
                                uint64_t *ret_sum, struct err *err)
 {
     struct tpl_set *set = rule_template_set_new();
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct xxh64 sum;
     bool ok = true;
     xxh64_init(&sum);
@@ -431,7 +422,6 @@ struct tpl_set *load_templates(struct env *env, const struct vmalert_options *op
             ok = parse_template_file(env, paths[j], set, &sum, err) ||
                  err_wrap(err, "failed to parse template glob \"%.*s\"", STR(pattern));
     }
-    arena_done(&mem);
     *ret_sum = xxh64_digest(&sum);
     if (ok)
         return set;

@@ -131,7 +131,6 @@ struct reread *reread_start(const struct reread_options *options)
         arena_array(&r->mem, str, options->running_files.count);
     for (size_t i = 0; i < options->running_files.count; i++)
         files[i] = arena_str(&r->mem, options->running_files.items[i]);
-    timer_init(&r->timer, on_start, r);
-    env_timer_after(options->env, &r->timer, 0);
+    env_timer_start(options->env, &r->timer, 0, on_start, r);
     return r;
 }

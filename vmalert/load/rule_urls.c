@@ -5,7 +5,6 @@
 #include "base/core/path.h"
 #include "base/env/http_client.h"
 #include "base/model/httpconf.h"
-#include "base/text/unicode.h"
 #include "rules/file/rule_file.h"
 
 struct rule_url {
@@ -26,29 +25,23 @@ struct rule_urls {
     void *owner;
 };
 
-static void set_status_error(struct rule_url *u, str shown, const struct http_response *response)
-{
-    defer(buf_done) struct buf body = {.max = ERR_TEXT_BYTES};
-    buf_put_quoted(&body, str_slice(response->body, 0, RULE_URL_ERROR_BYTES_MAX));
-    err_set(&u->err, ERR_INVALID,
-            "unexpected status code when fetching %.*s: %d, expecting 200; response: %.*s",
-            STR(shown), response->status, STR(buf_str(&body)));
-}
-
 static void on_response(void *owner, const struct http_response *response, const struct err *why)
 {
     struct rule_url *u = owner;
     struct rule_urls *all = u->owner;
-    defer(buf_done) struct buf shown = {0}, quoted = {0};
+    defer(buf_done) struct buf shown = {0};
     buf_put_rule_url(&shown, u->url);
-    buf_put_quoted(&quoted, buf_str(&shown));
     u->call = NULL;
     if (!response) {
         u->err = *why;
-        err_wrap(&u->err, "failed to read from %.*s: Get %.*s", STR(buf_str(&quoted)),
-                 STR(buf_str(&quoted)));
+        err_wrap(&u->err, "failed to read from \"%.*s\": Get \"%.*s\"", STR(buf_str(&shown)),
+                 STR(buf_str(&shown)));
     } else if (response->status != 200) {
-        set_status_error(u, buf_str(&quoted), response);
+        err_set(&u->err, ERR_INVALID,
+                "unexpected status code when fetching \"%.*s\": %d, expecting 200; "
+                "response: \"%.*s\"",
+                STR(buf_str(&shown)), response->status,
+                STR(str_slice(response->body, 0, RULE_URL_ERROR_BYTES_MAX)));
     } else {
         u->text = mem_dup(response->body);
         u->bytes = response->body.n;

@@ -4,20 +4,15 @@
 #include "base/text/unicode.h"
 
 struct renaming {
-    str sanitized;
+    str sanitized; // first, so that a renaming sorts as a str
     struct label *label;
 };
-
-static bool is_ascii_letter(uint32_t c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
 
 static bool would_lose_all_letters(str name)
 {
     bool is_ascii = true;
     for (size_t i = 0; i < name.n; i++) {
-        if (is_ascii_letter((unsigned char)name.p[i]))
+        if (char_is_letter(name.p[i]))
             return false;
         is_ascii &= (unsigned char)name.p[i] < 0x80;
     }
@@ -32,18 +27,12 @@ static str escaped(str name, struct arena *mem)
         uint32_t c = utf8_decode(str_skip(name, i), &width);
         if (c == '_')
             buf_put(&out, S("__"));
-        else if (is_ascii_letter(c) || (i > 0 && char_is_digit(name.p[i])))
+        else if (char_is_letter(name.p[i]) || (i > 0 && char_is_digit(name.p[i])))
             buf_put_c(&out, (char)c);
         else
             buf_printf(&out, "_%x_", c);
     }
     return buf_str(&out);
-}
-
-static int compare_sanitized(const void *a, const void *b)
-{
-    return str_cmp(((const struct renaming *)a)->sanitized,
-                   ((const struct renaming *)b)->sanitized);
 }
 
 // Renames a run of labels that all have the same sanitized name.
@@ -75,7 +64,7 @@ void label_names_make_valid(struct label_list *l)
             label->name = escaped(label->name, l->mem);
         all[i] = (struct renaming){metric_name_sanitized(label->name, l->mem), label};
     }
-    qsort(all, l->count, sizeof(*all), compare_sanitized);
+    qsort(all, l->count, sizeof(*all), str_cmp_items);
     for (size_t begin = 0, end = 1; begin < l->count; begin = end++) {
         while (end < l->count && str_eq(all[end].sanitized, all[begin].sanitized))
             end++;

@@ -32,24 +32,16 @@ static void copy_options(struct notifier *n, const struct notifier_options *opt)
     n->opt = *opt;
     if (opt->config)
         notifier_config_ref(opt->config);
-    struct http_header *headers = arena_array(&n->mem, struct http_header, opt->header_count);
-    for (size_t i = 0; i < opt->header_count; i++)
-        headers[i] = (struct http_header){arena_str(&n->mem, opt->headers[i].name),
-                                          arena_str(&n->mem, opt->headers[i].value)};
     n->opt.url = arena_str(&n->mem, opt->url);
-    n->opt.headers = headers;
+    n->opt.headers = http_headers_copy(opt->headers, opt->header_count, &n->mem);
     if (opt->labels)
         notifier_set_labels(n, opt->labels, opt->label_count);
 }
 
 void notifier_set_labels(struct notifier *n, const struct label *labels, size_t count)
 {
-    struct arena *mem = &n->labels_mem;
-    arena_clear(mem);
-    struct label *copies = arena_array(mem, struct label, count);
-    for (size_t i = 0; i < count; i++)
-        copies[i] = (struct label){arena_str(mem, labels[i].name), arena_str(mem, labels[i].value)};
-    n->opt.labels = copies;
+    arena_clear(&n->labels_mem);
+    n->opt.labels = label_array_copy(labels, count, &n->labels_mem);
     n->opt.label_count = count;
 }
 
@@ -71,11 +63,29 @@ struct http_header *notifier_headers(const struct notifier *n, const struct grou
     return headers;
 }
 
+struct http_call *notifier_call(struct env *env, const struct notifier *n,
+                                const struct group_conf *group, struct http_request request,
+                                http_done_fn *on_done, void *owner)
+{
+    bool is_post = request.body.n > 0;
+    struct http_header json = {is_post ? S("Content-Type") : S("Accept"), S("application/json")};
+    struct http_header *headers = notifier_headers(n, group, json, &request.header_count);
+    request.method = is_post ? S("POST") : S("GET");
+    request.url = n->url;
+    request.hidden_url = n->opt.hidden_url;
+    request.headers = headers;
+    request.conf = n->opt.conf;
+    request.is_body_optional = is_post;
+    struct http_call *call = env_http(env, &request, on_done, owner);
+    mem_free(headers);
+    return call;
+}
+
 struct notifier *notifier_new(const struct notifier_options *opt, bool show_url, struct err *err)
 {
     struct notifier *n = mem_new(struct notifier);
     struct url url;
-    struct buf shown = {0};
+    struct buf shown = {.mem = &n->mem};
     n->refs = 1;
     copy_options(n, opt);
     n->url = n->opt.url;
@@ -89,8 +99,7 @@ struct notifier *notifier_new(const struct notifier_options *opt, bool show_url,
         buf_put_hidden_url_at(&shown, n->url, opt->hidden_url, opt->flag_index);
     else
         buf_put_shown_url(&shown, n->url);
-    n->shown = arena_str(&n->mem, buf_str(&shown));
-    buf_done(&shown);
+    n->shown = buf_str(&shown);
     return n;
 }
 
@@ -175,7 +184,7 @@ void notifiers_add_blackhole(struct notifiers *n)
 bool notifiers_add(struct notifiers *n, const struct notifier_options *opt, bool show_url,
                    struct err *err)
 {
-    struct buf url = {0};
+    defer(buf_done) struct buf url = {0};
     struct notifier_options full = *opt;
     if (opt->url.n == 0)
         return err_set(err, ERR_INVALID, "url cannot be empty");
@@ -183,7 +192,6 @@ bool notifiers_add(struct notifiers *n, const struct notifier_options *opt, bool
     buf_put(&url, S("/api/v2/alerts"));
     full.url = buf_str(&url);
     struct notifier *to = notifier_new(&full, show_url, err);
-    buf_done(&url);
     if (to)
         add(n, to);
     return to;
@@ -348,9 +356,9 @@ void notifiers_drain(struct notifiers *n, void (*on_drained)(void *owner), void 
     n->queues.owner = n;
     for (size_t i = 0; i < n->count; i++)
         notifier_queue_drain(n->items[i]->queue);
-    timer_init(&n->drain_timer, on_drain_timer, n);
     // A timer is used even if nothing is in flight, so that the callback never runs inside this
     // call.
-    env_timer_after(n->env, &n->drain_timer,
-                    list_is_empty(&n->queues.requests) ? 0 : NOTIFIERS_DRAIN_MAX);
+    env_timer_start(n->env, &n->drain_timer,
+                    list_is_empty(&n->queues.requests) ? 0 : NOTIFIERS_DRAIN_MAX, on_drain_timer,
+                    n);
 }

@@ -115,6 +115,12 @@ void notifier_note_contact(struct notifier *n, mono_ns now, bool has_accepted);
 struct http_header *notifier_headers(const struct notifier *n, const struct group_conf *group,
                                      struct http_header first, size_t *ret_count);
 
+// Starts a request with those headers: a POST if it has a body, otherwise a GET. The method, the
+// URL and the client's settings are filled in.
+struct http_call *notifier_call(struct env *env, const struct notifier *n,
+                                const struct group_conf *group, struct http_request request,
+                                http_done_fn *on_done, void *owner);
+
 // Replaces the target's discovery labels with copies of `labels`.
 void notifier_set_labels(struct notifier *n, const struct label *labels, size_t count);
 

@@ -228,8 +228,9 @@ static bool prepare_discovery(struct notifier_config *c, const struct sd_environ
     return true;
 }
 
-bool notifier_config_prepare(struct notifier_config *c, const struct sd_environment *from, str dir,
-                             struct err *err)
+// Runs the checks that need more than the text. `dir` is the file's directory.
+static bool prepare(struct notifier_config *c, const struct sd_environment *from, str dir,
+                    struct err *err)
 {
     if (c->is_empty)
         return err_set(err, ERR_INVALID, "empty config");
@@ -250,7 +251,7 @@ struct notifier_config *notifier_config_load(const struct sd_environment *from, 
         notifier_config_parse(buf_str(&text), err);
     if (!c)
         return NULL;
-    if (!notifier_config_prepare(c, from, sd_dir_of(path), err)) {
+    if (!prepare(c, from, sd_dir_of(path), err)) {
         err_wrap(err, "failed to init config watcher");
         return NULL;
     }

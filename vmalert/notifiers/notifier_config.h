@@ -31,7 +31,7 @@ struct notifier_config {
     bool follow_redirects; // accepted, without effect
     struct yaml_list relabel_confs, alert_relabel_confs;
     struct relabel *relabel, *alert_relabel; // for targets, and for all alerts
-    // Set by notifier_config_prepare.
+    // Set by notifier_config_load.
     struct notifier_client client;          // for discovered targets
     struct notifier_client *static_clients; // one for each item of sd[SD_STATIC]
 };
@@ -46,10 +46,6 @@ void notifier_config_unref(struct notifier_config *c); // NULL is fine
 // the discovery sections.
 struct notifier_config *notifier_config_load(const struct sd_environment *from, str path,
                                              struct err *err);
-// Runs the checks that need more than the text, and prepares the clients. `dir` is the file's
-// directory.
-bool notifier_config_prepare(struct notifier_config *c, const struct sd_environment *from, str dir,
-                             struct err *err);
 
 // Tries the secrets and certificates of a prepared configuration. The caller frees the result.
 struct file_checks *notifier_config_try_files(const struct notifier_config *c, struct env *env);

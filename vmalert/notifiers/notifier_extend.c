@@ -119,8 +119,7 @@ static void put_extended(struct buf *out, str listed_json, time_ns end)
     buf_put_c(out, '{');
     for (json_read_object(&r); json_read_member(&r, &key);) {
         str value = json_read_raw(&r);
-        if (str_eq(key, S("labels")) || str_eq(key, S("annotations")) ||
-            str_eq(key, S("startsAt")) || str_eq(key, S("generatorURL")))
+        if (str_is_one_of(key, "labels annotations startsAt generatorURL"))
             buf_printf(out, "\"%.*s\":%.*s,", STR(key), STR(value));
     }
     buf_put(out, S("\"remembered\":true,\"endsAt\":\""));
@@ -175,22 +174,7 @@ void extension_post(struct extension *x)
         return;
     defer(buf_done) struct buf body = {0};
     put_next_body(x, &body);
-    const struct notifier *n = x->notifier;
-    size_t count;
-    struct http_header *headers = notifier_headers(
-        n, x->asker, (struct http_header){S("Content-Type"), S("application/json")}, &count);
     const struct http_request request = {
-        .method = S("POST"),
-        .url = n->url,
-        .hidden_url = n->opt.hidden_url,
-        .headers = headers,
-        .header_count = count,
-        .body = buf_str(&body),
-        .timeout = n->opt.timeout,
-        .conf = n->opt.conf,
-        .requester = x,
-        .is_body_optional = true,
-    };
-    x->post = env_http(x->env, &request, on_posted, x);
-    mem_free(headers);
+        .body = buf_str(&body), .timeout = x->notifier->opt.timeout, .requester = x};
+    x->post = notifier_call(x->env, x->notifier, x->asker, request, on_posted, x);
 }

@@ -67,34 +67,15 @@ static void on_response(void *owner, const struct http_response *response,
         finish(p, NULL);
 }
 
-static struct http_call *post_empty_list(struct env *env, struct http_request request,
-                                         const struct notifier *to, const struct group_conf *group,
-                                         http_done_fn *on_done, void *owner)
-{
-    struct http_header *headers =
-        notifier_headers(to, group, (struct http_header){S("Content-Type"), S("application/json")},
-                         &request.header_count);
-    request.method = S("POST");
-    request.url = to->url;
-    request.hidden_url = to->opt.hidden_url;
-    request.headers = headers;
-    request.body = S("[]");
-    request.conf = to->opt.conf;
-    request.is_body_optional = true;
-    struct http_call *call = env_http(env, &request, on_done, owner);
-    mem_free(headers);
-    return call;
-}
-
 static void attempt_start(struct notifier_probe *p, struct notifier *to,
                           const struct group_conf *group)
 {
     struct attempt *a = mem_new(struct attempt);
     const struct http_request request = {
-        .timeout = p->opt.timeout, .requester = p, .new_connection = !p->last_up};
+        .body = S("[]"), .timeout = p->opt.timeout, .requester = p, .new_connection = !p->last_up};
     *a = (struct attempt){.probe = p, .to = notifier_ref(to)};
     list_append(&p->attempts, &a->link);
-    a->call = post_empty_list(p->opt.env, request, to, group, on_response, a);
+    a->call = notifier_call(p->opt.env, to, group, request, on_response, a);
 }
 
 static void start(void *owner)
@@ -124,8 +105,7 @@ struct notifier_probe *notifier_probe_new(const struct notifier_probe_options *o
     struct notifier_probe *p = mem_new(struct notifier_probe);
     p->opt = *opt;
     list_init(&p->attempts);
-    timer_init(&p->timer, start, p);
-    env_timer_after(opt->env, &p->timer, 0);
+    env_timer_start(opt->env, &p->timer, 0, start, p);
     return p;
 }
 
@@ -164,9 +144,10 @@ void notifier_check(struct env *env, struct notifier *n, const struct group_conf
     struct notifier_contact *c = &n->contact;
     if (n->url.n == 0 || c->check || is_younger(env, c, NOTIFIER_CHECK_PAUSE))
         return;
-    const struct http_request request = {.timeout = n->opt.timeout, .requester = c};
+    const struct http_request request = {
+        .body = S("[]"), .timeout = n->opt.timeout, .requester = c};
     c->env = env;
-    c->check = post_empty_list(env, request, n, group, on_checked, n);
+    c->check = notifier_call(env, n, group, request, on_checked, n);
 }
 
 str notifier_health(struct env *env, const struct notifier *n, str *ret_problem)

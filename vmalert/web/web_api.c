@@ -2,7 +2,6 @@
 // The handlers of /api/v1 for rules, alerts, groups and notifiers.
 #include "vmalert/web/web_api.h"
 
-#include "base/core/invariant.h"
 #include "base/text/unicode.h"
 #include "vmalert/notifiers/notifier_probe.h"
 #include "vmalert/web/web_cluster.h"
@@ -30,12 +29,11 @@ static void api_end(struct api *a)
 void web_api_reject_err(struct vmalert *v, struct http_exchange *x, int status,
                         const struct err *err)
 {
-    struct buf body = {0};
+    defer(buf_done) struct buf body = {0};
     buf_put(&body, S("{\"error\":"));
     buf_put_quoted(&body, err_str(err));
     buf_printf(&body, ",\"errorType\":%d}", status);
     web_respond_error(v, x, status, buf_str(&body));
-    buf_done(&body);
 }
 
 void web_api_reject(struct vmalert *v, struct http_exchange *x, int status, str why)
@@ -61,43 +59,9 @@ static void api_end_listing(struct api *a, const struct web_listing *wanted)
     api_free(a);
 }
 
-struct state_counts {
-    str names[8];
-    uint64_t counts[8];
-    size_t count;
-};
-
-static void count_state(struct state_counts *c, str state)
-{
-    size_t i = 0;
-    while (i < c->count && !str_eq(c->names[i], state))
-        i++;
-    if (i == c->count) {
-        if (!invariant(i < ARRAY_LEN(c->names)))
-            return;
-        c->names[c->count++] = state;
-    }
-    c->counts[i]++;
-}
-
-static void put_states(struct json_writer *w, struct state_counts *c)
-{
-    json_member_object(w, "states");
-    for (size_t done = 0; done < c->count; done++) { // selection sort; there are few states
-        size_t least = done;
-        for (size_t i = done + 1; i < c->count; i++) {
-            if (str_cmp(c->names[i], c->names[least]) < 0)
-                least = i;
-        }
-        str name = c->names[least];
-        uint64_t count = c->counts[least];
-        c->names[least] = c->names[done];
-        c->counts[least] = c->counts[done];
-        json_put_key(w, name);
-        json_put_u64(w, count);
-    }
-    json_object_end(w);
-}
+// The states that a rule can have, sorted. A recording rule has none unless states are extended.
+static const str STATES[] = {S_INIT(""),   S_INIT("firing"),  S_INIT("inactive"), S_INIT("nomatch"),
+                             S_INIT("ok"), S_INIT("pending"), S_INIT("unhealthy")};
 
 static size_t selected_rules(const struct web_filter *f, const struct group *g)
 {
@@ -110,7 +74,7 @@ static size_t selected_rules(const struct web_filter *f, const struct group *g)
 static void put_group(struct api *a, const struct group *g, bool is_listed)
 {
     const struct web_filter *f = &a->filter;
-    struct state_counts states = {0};
+    uint64_t counts[ARRAY_LEN(STATES)] = {0};
     json_object_begin(&a->w);
     json_member_str(&a->w, "name", g->conf->name);
     json_member_array(&a->w, "rules");
@@ -118,13 +82,18 @@ static void put_group(struct api *a, const struct group *g, bool is_listed)
         if (is_listed && !web_filter_takes_rule(f, g, &g->rules[i]))
             continue;
         str state = web_filter_state(f, g, &g->rules[i]);
-        if (is_listed)
-            count_state(&states, state);
+        for (size_t k = 0; k < ARRAY_LEN(STATES); k++)
+            counts[k] += is_listed && str_eq(state, STATES[k]);
         api_put_rule(a, g, &g->rules[i], state, !f->exclude_alerts, false);
     }
     json_array_end(&a->w);
     api_put_group_head(a, g);
-    put_states(&a->w, &states);
+    json_member_object(&a->w, "states");
+    for (size_t k = 0; k < ARRAY_LEN(STATES); k++) {
+        if (counts[k])
+            json_member_u64(&a->w, STATES[k].p, counts[k]);
+    }
+    json_object_end(&a->w);
     json_object_end(&a->w);
 }
 
@@ -367,8 +336,8 @@ void web_api_lookup(struct vmalert *v, struct http_exchange *x)
             if (is_of_alert ? state.n == 0 : rule->id != id)
                 continue;
             json_object_begin(&a.w);
-            api_put_id(&a.w, "group_id", g->conf->id);
-            api_put_id(&a.w, "rule_id", rule->id);
+            json_member_id(&a.w, "group_id", g->conf->id);
+            json_member_id(&a.w, "rule_id", rule->id);
             json_member_str(&a.w, "group_name", g->conf->name);
             json_member_str(&a.w, "file", g->file);
             json_member_nonempty(&a.w, "tenant", g->conf->tenant);
@@ -395,12 +364,7 @@ static void put_notifier(struct api *a, struct notifier *n)
 {
     json_object_begin(&a->w);
     json_member_str(&a->w, "address", n->shown);
-    json_member_object(&a->w, "labels");
-    for (size_t i = 0; i < n->opt.label_count; i++) {
-        json_put_key(&a->w, n->opt.labels[i].name);
-        json_put_str(&a->w, n->opt.labels[i].value);
-    }
-    json_object_end(&a->w);
+    json_member_labels(&a->w, "labels", n->opt.labels, n->opt.label_count);
     json_member_str(&a->w, "lastError", str_c(n->last_error));
     if (env_mono(a->v->env) < n->shedding.shown_until)
         json_member_str(&a->w, "lastRejection", str_c(n->shedding.cause));
@@ -434,14 +398,9 @@ void web_api_notifiers(struct vmalert *v, struct http_exchange *x)
 {
     struct api a;
     api_begin(&a, v, x);
-    json_object_begin(&a.w);
-    json_member_str(&a.w, "status", S("success"));
-    json_member_object(&a.w, "data");
-    json_member_array(&a.w, "notifiers");
+    web_listing_begin(&(struct web_listing){.name = S("notifiers")}, &a.w, NULL);
     for (size_t i = 0; v->notifiers && i < SD_KIND_COUNT; i++)
         put_notifiers(&a, v, (enum sd_kind_id)i);
-    json_array_end(&a.w);
-    json_object_end(&a.w);
-    json_object_end(&a.w);
+    web_listing_end(&a.w);
     api_end(&a);
 }

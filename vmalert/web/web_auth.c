@@ -49,13 +49,11 @@ static bool admit_key(struct vmalert *v, struct http_exchange *x, struct passwor
     if (given.n && password_matches(key, given))
         return true;
     v->web.stats.wrong_auth_key++;
-    struct buf message = {0};
-    if (given.n)
-        buf_printf(&message, "The provided authKey doesn't match -%s", key->flag);
-    else
-        buf_printf(&message, "Expected to receive non-empty authKey when -%s is set", key->flag);
-    web_respond_error(v, x, 401, buf_str(&message));
-    buf_done(&message);
+    str message =
+        given.n ? arena_printf(x->mem, "The provided authKey doesn't match -%s", key->flag)
+                : arena_printf(x->mem, "Expected to receive non-empty authKey when -%s is set",
+                               key->flag);
+    web_respond_error(v, x, 401, message);
     return false;
 }
 

@@ -86,9 +86,7 @@ static str target_for_members(const struct http_exchange *x)
 // Returns NULL if it has rejected the request.
 static struct gathering *gathering_new(struct vmalert *v, struct http_exchange *x)
 {
-    size_t count = 0;
-    list_each (node, &v->web.gatherings)
-        count++;
+    size_t count = list_length(&v->web.gatherings);
     if (count == WEB_GATHERINGS_MAX || v->stop.phase >= STOP_CLOSING) {
         web_respond_error(v, x, 503,
                           count ? S("too many requests wait for other members")
@@ -132,8 +130,7 @@ static str explain(const struct peer_request *q, const struct err *why)
 
 void web_cluster_stop(struct vmalert *v)
 {
-    list_each_safe (node, &v->web.gatherings) {
-        struct gathering *g = list_item(node, struct gathering, link);
+    list_each_item_safe (struct gathering, g, &v->web.gatherings, link) {
         web_respond_error(v, g->x, 503, S("the server is stopping"));
         gathering_free(g);
     }

@@ -26,12 +26,7 @@ static bool passes(const struct web_filter *f, const char *name, str text)
 bool web_read_bool(const struct url_params *params, const char *name)
 {
     str value = url_param_first(params, str_c(name), NULL);
-    static const char *const FALSE_WORDS[] = {"", "0", "f", "false", "no"};
-    for (size_t i = 0; i < ARRAY_LEN(FALSE_WORDS); i++) {
-        if (str_eq_nocase(value, str_c(FALSE_WORDS[i])))
-            return false;
-    }
-    return true;
+    return value.n > 0 && !str_test_words(value, str_eq_nocase, "0 f false no");
 }
 
 static bool read_positive(const struct web_filter *f, const char *name, int64_t *ret,
@@ -77,8 +72,7 @@ static bool add_states(struct web_filter *f, str list, struct err *err)
         {"recovering", "none"},
     };
     while (list.n) {
-        str one;
-        str_cut(list, ',', &one, &list);
+        str one = str_take_until(&list, ',');
         size_t i = 0;
         while (i < ARRAY_LEN(KNOWN) && !str_eq(one, str_c(KNOWN[i][0])))
             i++;

@@ -120,11 +120,6 @@ static size_t series_labels(const struct subject *s, struct label ret[ONLY_LABEL
 
 // ---- the response ------------------------------------------------------------------------------
 
-static void put_seconds(struct json_writer *w, const char *key, dur_ns d)
-{
-    json_member_f64(w, key, dur_to_seconds(d));
-}
-
 static void put_head(struct graph *g, const struct subject *s, const struct threshold *t)
 {
     struct json_writer *w = &g->w;
@@ -133,17 +128,17 @@ static void put_head(struct graph *g, const struct subject *s, const struct thre
     json_member_str(w, "name", s->rule->name);
     json_member_str(w, "type", s->rule->is_recording ? S("recording") : S("alerting"));
     json_member_str(w, "plotted", g->queries.plotted);
-    put_seconds(w, "for", s->rule->for_ns);
-    put_seconds(w, "keep_firing_for", s->rule->keep_firing_for_ns);
-    put_seconds(w, "start", g->request.start);
-    put_seconds(w, "end", g->request.end);
-    put_seconds(w, "now", g->request.ts);
+    json_member_seconds(w, "for", s->rule->for_ns);
+    json_member_seconds(w, "keep_firing_for", s->rule->keep_firing_for_ns);
+    json_member_seconds(w, "start", g->request.start);
+    json_member_seconds(w, "end", g->request.end);
+    json_member_seconds(w, "now", g->request.ts);
     json_member_bool(w, "of_one_alert", g->is_of_alert);
-    put_seconds(w, "step", g->request.step);
+    json_member_seconds(w, "step", g->request.step);
     if (t->looser.n)
         json_member_f64(w, "recovery_threshold", t->recovers_at);
     if (t->looser.n && s->alert && s->alert->state == ALERT_FIRING)
-        put_seconds(w, "firing_since", s->alert->start);
+        json_member_seconds(w, "firing_since", s->alert->start);
     json_member_array(w, "thresholds");
     for (size_t i = 0; i < g->queries.threshold_count; i++) {
         json_object_begin(w);
@@ -157,12 +152,7 @@ static void put_head(struct graph *g, const struct subject *s, const struct thre
 static void put_series(struct json_writer *w, const struct series *s)
 {
     json_object_begin(w);
-    json_member_object(w, "labels");
-    for (size_t i = 0; i < s->label_count; i++) {
-        json_put_key(w, s->labels[i].name);
-        json_put_str(w, s->labels[i].value);
-    }
-    json_object_end(w);
+    json_member_labels(w, "labels", s->labels, s->label_count);
     json_member_array(w, "points");
     for (size_t i = 0; i < MIN(s->sample_count, (size_t)2 * WEB_GRAPH_STEPS_MAX); i++) {
         json_array_begin(w);
@@ -487,8 +477,7 @@ static bool start(struct vmalert *v, struct http_exchange *x, const struct subje
     g->request.is_exact = t.looser.n > 0;
     g->request.requester = &v->web.graphs;
     list_append(&v->web.graphs, &g->link);
-    timer_init(&g->timeout, on_timeout, g);
-    env_timer_after(v->env, &g->timeout, WEB_GRAPH_TIMEOUT);
+    env_timer_start(v->env, &g->timeout, WEB_GRAPH_TIMEOUT, on_timeout, g);
     put_head(g, s, &t);
     proceed(g);
     return true;

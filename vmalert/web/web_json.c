@@ -9,24 +9,12 @@
 
 // ---- values ------------------------------------------------------------------------------------
 
-void api_put_id(struct json_writer *w, const char *key, uint64_t id)
-{
-    char text[24];
-    int n = snprintf(text, sizeof(text), "%llu", (unsigned long long)id);
-    json_member_str(w, key, str_from(text, (size_t)n));
-}
-
 static void put_time(struct api *a, const char *key, time_ns t)
 {
     char text[64];
     struct buf b = {.p = text, .cap = sizeof(text), .max = sizeof(text)};
     buf_put_time(&b, t, t == TIME_UNSET ? 0 : env_utc_offset_s(a->v->env, t), FRACTION_SHORTEST);
     json_member_str(&a->w, key, buf_str(&b));
-}
-
-static void put_seconds(struct json_writer *w, const char *key, dur_ns d)
-{
-    json_member_f64(w, key, dur_to_seconds(d));
 }
 
 static void put_map(struct json_writer *w, const char *key, const struct yaml_str_map *m)
@@ -59,7 +47,7 @@ static void put_headers(struct api *a, const char *key, const struct http_header
 // example, 12345678.9 becomes 12345679.
 static void put_value(struct api *a, double value)
 {
-    struct buf b = {0};
+    defer(buf_done) struct buf b = {0};
     char text[32];
     float rounded = (float)value;
     for (int digits = 1; digits <= 9; digits++) {
@@ -69,36 +57,26 @@ static void put_value(struct api *a, double value)
     }
     buf_put_f64(&b, isfinite(value) ? strtod(text, NULL) : value, 'f', -1);
     json_member_str(&a->w, "value", buf_str(&b));
-    buf_done(&b);
 }
 
 void api_put_alert(struct api *a, const struct group *g, const struct alerting_rule *r,
                    const struct rule_alert *alert)
 {
     struct json_writer *w = &a->w;
-    struct buf source = {0};
+    defer(buf_done) struct buf source = {0};
     json_object_begin(w);
     json_member_str(w, "state", rule_alert_state_str(alert->state));
     json_member_str(w, "name", r->rule.conf->name);
     put_value(a, alert->value);
     if (alert->labels->count) {
-        json_member_object(w, "labels");
-        for (size_t i = 0; i < alert->labels->count; i++) {
-            json_put_key(w, labels_name_at(alert->labels, i));
-            json_put_str(w, labels_value_at(alert->labels, i));
-        }
-        json_object_end(w);
+        json_put_key(w, S("labels"));
+        json_put_labels(w, alert->labels);
     }
-    json_member_object(w, "annotations");
-    for (size_t i = 0; i < alert->annotation_count; i++) {
-        json_put_key(w, alert->annotations[i].name);
-        json_put_str(w, alert->annotations[i].value);
-    }
-    json_object_end(w);
+    json_member_labels(w, "annotations", alert->annotations, alert->annotation_count);
     put_time(a, "activeAt", alert->active_at);
-    api_put_id(w, "id", alert->id);
-    api_put_id(w, "rule_id", r->rule.conf->id);
-    api_put_id(w, "group_id", g->conf->id);
+    json_member_id(w, "id", alert->id);
+    json_member_id(w, "rule_id", r->rule.conf->id);
+    json_member_id(w, "group_id", g->conf->id);
     json_member_str(w, "expression", r->rule.conf->expr);
     vmalert_alert_link(a->v, g, r, alert, &source);
     json_member_str(w, "source", buf_str(&source));
@@ -111,7 +89,6 @@ void api_put_alert(struct api *a, const struct group *g, const struct alerting_r
         json_member_str(w, "heldReason", hold_reason_str(reason));
     }
     json_object_end(w);
-    buf_done(&source);
 }
 
 // ---- rules -------------------------------------------------------------------------------------
@@ -191,7 +168,7 @@ static str rule_problem(struct api *a, const struct group *g, const struct any_r
     const struct rule_update *last = rule_updates_at(&r->updates, 0);
     time_ns late_since = group_rule_late_since(g, r);
     bool is_old = late_since != TIME_UNSET || (last && last->time != r->good_at);
-    struct buf text = {0};
+    struct buf text = {.mem = a->x->mem};
     if (r->last_error.n) {
         buf_put(&text, r->last_error);
     } else if (late_since != TIME_UNSET) {
@@ -204,9 +181,7 @@ static str rule_problem(struct api *a, const struct group *g, const struct any_r
         buf_put(&text, S("; its alerts are resent as of "));
         put_local_time(&text, a, r->good_at);
     }
-    str ret = arena_str(a->x->mem, buf_str(&text));
-    buf_done(&text);
-    return ret;
+    return buf_str(&text);
 }
 
 // Writes the warnings or infos of the datasource's last response.
@@ -231,13 +206,13 @@ void api_put_rule(struct api *a, const struct group *g, const struct any_rule *a
     json_member_str(w, "state", state);
     json_member_str(w, "name", r->conf->name);
     json_member_str(w, "query", r->conf->expr);
-    put_seconds(w, "duration", any->alerting ? r->conf->for_ns : 0);
-    put_seconds(w, "keep_firing_for", any->alerting ? r->conf->keep_firing_for_ns : 0);
+    json_member_seconds(w, "duration", any->alerting ? r->conf->for_ns : 0);
+    json_member_seconds(w, "keep_firing_for", any->alerting ? r->conf->keep_firing_for_ns : 0);
     put_map(w, "labels", &r->labels);
     if (any->alerting)
         put_map(w, "annotations", &r->conf->annotations);
     json_member_str(w, "lastError", problem);
-    put_seconds(w, "evaluationTime", last ? last->duration : 0);
+    json_member_seconds(w, "evaluationTime", last ? last->duration : 0);
     put_time(a, "lastEvaluation", last ? last->time : TIME_UNSET);
     if (any->alerting && with_alerts)
         put_alerts_of(a, g, any->alerting);
@@ -257,8 +232,8 @@ void api_put_rule(struct api *a, const struct group *g, const struct any_rule *a
         put_notes(w, "infos", r->notes->items + r->notes->warning_count,
                   r->notes->count - r->notes->warning_count);
     }
-    api_put_id(w, "id", r->conf->id);
-    api_put_id(w, "group_id", g->conf->id);
+    json_member_id(w, "id", r->conf->id);
+    json_member_id(w, "group_id", g->conf->id);
     json_member_str(w, "group_name", g->conf->name);
     json_member_str(w, "file", g->file);
     json_member_bool(w, "debug", any->alerting && r->conf->debug);
@@ -273,10 +248,10 @@ void api_put_rule(struct api *a, const struct group *g, const struct any_rule *a
 void api_put_group_head(struct api *a, const struct group *g)
 {
     struct json_writer *w = &a->w;
-    put_seconds(w, "interval", g->conf->interval);
+    json_member_seconds(w, "interval", g->conf->interval);
     put_time(a, "lastEvaluation", g->stats.last_evaluation);
     json_member_str(w, "type", rule_type_str(g->conf->type));
-    api_put_id(w, "id", g->conf->id);
+    json_member_id(w, "id", g->conf->id);
     json_member_str(w, "file", g->file);
     json_member_nonempty(w, "datasource", g->conf->datasource);
     json_member_nonempty(w, "tenant", g->conf->tenant);
@@ -294,7 +269,7 @@ void api_put_group_head(struct api *a, const struct group *g)
     put_headers(a, "notifier_headers", g->conf->notifier_headers, g->conf->notifier_header_count);
     put_map(w, "labels", &g->conf->labels);
     if (g->conf->eval_offset)
-        put_seconds(w, "eval_offset", g->conf->eval_offset);
+        json_member_seconds(w, "eval_offset", g->conf->eval_offset);
     if (g->conf->eval_delay)
-        put_seconds(w, "eval_delay", g->conf->eval_delay);
+        json_member_seconds(w, "eval_delay", g->conf->eval_delay);
 }

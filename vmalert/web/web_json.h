@@ -16,8 +16,6 @@ struct api {
 };
 
 // Each function writes complete members or a complete object.
-// The ID is written as a string, since it has 64 bits.
-void api_put_id(struct json_writer *w, const char *key, uint64_t id);
 void api_put_alert(struct api *a, const struct group *g, const struct alerting_rule *r,
                    const struct rule_alert *alert);
 void api_put_rule(struct api *a, const struct group *g, const struct any_rule *any, str state,

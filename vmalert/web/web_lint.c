@@ -5,6 +5,7 @@
 #include "base/text/json/json_writer.h"
 #include "rules/lint/lint_live.h"
 #include "vmalert/web/web_api.h"
+#include "vmalert/web/web_listing.h"
 
 struct wanted {
     bool has_group, has_rule;
@@ -21,14 +22,6 @@ static bool read_wanted(const struct http_exchange *x, struct wanted *ret)
     str rule = url_param_first(&params, S("rule_id"), &ret->has_rule);
     return (!ret->has_group || str_to_u64(group, &ret->group_id)) &&
            (!ret->has_rule || str_to_u64(rule, &ret->rule_id));
-}
-
-static void begin_response(struct json_writer *w)
-{
-    json_object_begin(w);
-    json_member_str(w, "status", S("success"));
-    json_member_object(w, "data");
-    json_member_array(w, "findings");
 }
 
 static void end_response(struct vmalert *v, struct http_exchange *x, struct json_writer *w,
@@ -56,7 +49,7 @@ static void on_report(struct findings_request *request, const struct findings_re
     const struct findings_entry *entries = (const struct findings_entry *)(void *)report->entries.p;
     defer(buf_done) struct buf body = {0};
     struct json_writer w = {.out = &body};
-    begin_response(&w);
+    web_listing_begin(&(struct web_listing){.name = S("findings")}, &w, NULL);
     for (size_t i = 0; i < report->entries.n / sizeof(*entries); i++) {
         if ((!r->wanted.has_group || entries[i].group_id == r->wanted.group_id) &&
             (!r->wanted.has_rule || entries[i].rule_id == r->wanted.rule_id))
@@ -107,7 +100,7 @@ static void on_live_done(void *owner)
     struct live_request *r = owner;
     defer(buf_done) struct buf body = {0};
     struct json_writer w = {.out = &body};
-    begin_response(&w);
+    web_listing_begin(&(struct web_listing){.name = S("findings")}, &w, NULL);
     for (size_t i = 0; i < r->findings.count; i++)
         findings_put_json(&w, &r->findings.items[i]);
     end_response(r->v, r->x, &w, 0);
@@ -144,8 +137,7 @@ static void start_live(struct vmalert *v, struct http_exchange *x, const struct 
                                                          .owner = r});
     mem_free(groups);
     list_append(&v->web.live_checks, &r->link);
-    timer_init(&r->timeout, on_live_timeout, r);
-    env_timer_after(v->env, &r->timeout, WEB_LINT_LIVE_TIMEOUT);
+    env_timer_start(v->env, &r->timeout, WEB_LINT_LIVE_TIMEOUT, on_live_timeout, r);
 }
 
 static size_t count_live(const struct vmalert *v, str datasource)
@@ -182,8 +174,7 @@ void web_lint_stop(struct vmalert *v)
     for (struct list *link; (link = list_take_first(&v->findings.requests)) != NULL;)
         web_api_reject(v, list_item(link, struct offline_request, request.link)->x, 503,
                        S(WEB_STOPPING));
-    list_each_safe (link, &v->web.live_checks) {
-        struct live_request *r = list_item(link, struct live_request, link);
+    list_each_item_safe (struct live_request, r, &v->web.live_checks, link) {
         web_api_reject(v, r->x, 503, S(WEB_STOPPING));
         live_free(r);
     }

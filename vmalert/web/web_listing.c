@@ -3,9 +3,8 @@
 
 static void put_count(struct json_writer *w, const char *key, size_t count)
 {
-    if (count == 0)
-        return;
-    json_member_u64(w, key, count);
+    if (count)
+        json_member_u64(w, key, count);
 }
 
 bool web_listing_begin(struct web_listing *l, struct json_writer *w, struct err *err)

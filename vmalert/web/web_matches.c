@@ -136,8 +136,7 @@ static void start(struct vmalert *v, struct http_exchange *x, const struct group
     struct matches *m = arena_new(x->mem, struct matches);
     *m = (struct matches){.v = v, .x = x, .files = rule_files_ref(g->files)};
     list_append(&v->web.matches, &m->link);
-    timer_init(&m->timeout, on_timeout, m);
-    env_timer_after(v->env, &m->timeout, WEB_MATCHES_TIMEOUT);
+    env_timer_start(v->env, &m->timeout, WEB_MATCHES_TIMEOUT, on_timeout, m);
     m->query = v->hooks.datasource.start(v->hooks.datasource.owner, &request, on_result, m);
 }
 

@@ -49,12 +49,6 @@ static void keep_moved_rules(const struct group_conf *running, struct group_conf
     *edited = group_conf_copy(&merged, &files->mem);
 }
 
-static void index_group(struct map *groups, uint64_t key, struct group_conf *g)
-{
-    if (!map_find(groups, key, map_eq_any, NULL))
-        map_insert(groups, key, g);
-}
-
 void last_good_keep(struct running_groups running, struct rule_files *files)
 {
     if (files->invalid_count == 0)
@@ -62,8 +56,8 @@ void last_good_keep(struct running_groups running, struct rule_files *files)
     defer(map_done) struct map by_name = {0};
     defer(map_done) struct map by_id = {0};
     for (struct group_conf *g = files->groups; g < files->groups + files->group_count; g++) {
-        index_group(&by_name, xxh64(g->name), g);
-        index_group(&by_id, g->id, g);
+        map_add(&by_name, xxh64(g->name), g);
+        map_add(&by_id, g->id, g);
     }
     VEC(const struct group_conf *) kept = {0};
     for (size_t i = 0; i < running.count; i++) {

@@ -2,7 +2,6 @@
 #include "vmalert/wiring/logging.h"
 
 #include "base/service/zoneinfo.h"
-#include "base/text/unicode.h"
 #include "vmalert/wiring/vmalert.h"
 
 // ---- counting and limits -----------------------------------------------------------------------
@@ -83,21 +82,9 @@ static bool unsupported(struct err *err, const char *flag, str value, const char
 
 static bool read_level(str name, enum log_level *ret, struct err *err)
 {
-    static const struct {
-        const char *name;
-        enum log_level level;
-    } LEVELS[] = {{"INFO", LOG_INFO},
-                  {"WARN", LOG_WARN},
-                  {"ERROR", LOG_ERROR},
-                  {"FATAL", LOG_ERROR},
-                  {"PANIC", LOG_ERROR}};
-    for (size_t i = 0; i < ARRAY_LEN(LEVELS); i++) {
-        if (!str_eq(name, str_c(LEVELS[i].name)))
-            continue;
-        *ret = LEVELS[i].level;
-        return true;
-    }
-    return unsupported(err, "loggerLevel", name, "INFO, WARN, ERROR, FATAL, PANIC");
+    *ret = str_eq(name, S("INFO")) ? LOG_INFO : str_eq(name, S("WARN")) ? LOG_WARN : LOG_ERROR;
+    return str_is_one_of(name, "INFO WARN ERROR FATAL PANIC") ||
+           unsupported(err, "loggerLevel", name, "INFO, WARN, ERROR, FATAL, PANIC");
 }
 
 static bool read_format(str name, enum log_format *ret, struct err *err)
@@ -147,13 +134,11 @@ static bool read_zone(struct logging *l, struct log_sink *sink, str name, struct
 {
     if (name.n == 0 || str_eq(name, S("UTC")))
         return true;
-    if (str_eq(name, S("Local"))) {
-        sink->utc_offset_s = offset_s;
-        return true;
+    if (!str_eq(name, S("Local"))) {
+        l->zone = zoneinfo_load(l->env, name, &l->mem, err);
+        if (!l->zone)
+            return err_wrap(err, "cannot load timezone \"%.*s\"", STR(name));
     }
-    l->zone = zoneinfo_load(l->env, name, &l->mem, err);
-    if (!l->zone)
-        return err_wrap(err, "cannot load timezone \"%.*s\"", STR(name));
     sink->utc_offset_s = offset_s;
     return true;
 }

@@ -49,8 +49,7 @@ void vmalert_metrics_init(struct vmalert *v)
     vmalert_metrics_init_rules(v);
     vmalert_metrics_init_process(v);
     metrics_on_collect(v->metrics, collect, v);
-    timer_init(&m->rotate_timer, on_rotate, v);
-    env_timer_after(v->env, &m->rotate_timer, QUANTILE_WINDOW / 2);
+    env_timer_start(v->env, &m->rotate_timer, QUANTILE_WINDOW / 2, on_rotate, v);
 }
 
 void vmalert_metrics_free(struct vmalert *v)

@@ -39,15 +39,13 @@ void vmalert_alert_link(void *owner, const struct group *g, const struct alertin
         buf_put_u64(out, a->id);
         return;
     }
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct label *labels = arena_array(&mem, struct label, a->labels->count + 1);
-    for (size_t i = 0; i < a->labels->count; i++)
-        labels[i] = (struct label){labels_name_at(a->labels, i), labels_value_at(a->labels, i)};
     struct rule_template_data data = {
         .value = a->value,
         .type = rule_type_str(g->conf->type),
         .labels = labels,
-        .label_count = a->labels->count,
+        .label_count = labels_unpack(a->labels, labels),
         // The written expression has no result while the alert is between its thresholds.
         .expr = rule->hysteresis ? rule->hysteresis->threshold.looser : rule->rule.conf->expr,
         .interval = g->conf->interval,
@@ -65,5 +63,4 @@ void vmalert_alert_link(void *owner, const struct group *g, const struct alertin
         log_printf(&v->env->log, LOG_ERROR, LOG_WHERE, "cannot template alert source: %.*s",
                    STR(err_str(&err)));
     put_path(v, path, out);
-    arena_done(&mem);
 }

@@ -206,23 +206,11 @@ bool vmalert_notifiers_init(struct vmalert *v, struct err *err)
     return o->notifier_config.n == 0 || watch_notifiers(v, err);
 }
 
-static bool has_alerting_rules(const struct vmalert *v)
-{
-    for (size_t i = 0; i < v->group_count; i++) {
-        const struct group_conf *conf = v->groups[i]->conf;
-        for (size_t j = 0; j < conf->rule_count; j++) {
-            if (!conf->rules[j].is_recording)
-                return true;
-        }
-    }
-    return false;
-}
-
-bool vmalert_awaits_notifiers(const struct vmalert *v)
+bool vmalert_awaits_notifiers(struct vmalert *v)
 {
     if (!v->notifiers || v->notifier_discovery.has_found_any || notifiers_count(v->notifiers) > 0)
         return false;
-    return v->config.first_files || has_alerting_rules(v);
+    return v->config.first_files || vmalert_pick_alerting_group(v, 0);
 }
 
 void vmalert_notifiers_free(struct vmalert *v)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Creates the running groups from the rule files, and updates them on a reload.
 #include "base/core/alloc.h"
-#include "base/core/hash.h"
 #include "base/core/map.h"
 #include "rules/group/detached_alerts.h"
 #include "rules/group/prompt.h"
@@ -65,11 +64,6 @@ struct group *vmalert_find_group(const struct vmalert *v, uint64_t id)
     return NULL;
 }
 
-static bool has_id(const void *group, const void *id)
-{
-    return ((const struct group *)group)->conf->id == *(const uint64_t *)id;
-}
-
 static struct group *add_group(struct vmalert *v, const struct group_conf *conf)
 {
     defer(rule_files_unref_p) struct rule_files *own = rule_files_of_group(conf);
@@ -118,7 +112,7 @@ static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
         map_insert(&gone, v->groups[i]->conf->id, v->groups[i]);
     for (size_t i = 0; i < files->group_count; i++) {
         const struct group_conf *conf = &files->groups[i];
-        groups[i] = map_remove(&gone, conf->id, has_id, &conf->id);
+        groups[i] = map_remove(&gone, conf->id, map_eq_any, NULL);
         if (!groups[i])
             groups[i] = add_group(v, conf);
         else if (templates_changed || groups[i]->conf->checksum != conf->checksum)
@@ -166,8 +160,7 @@ void vmalert_free_groups(struct vmalert *v)
     rule_files_unref(take(&v->reload.apply.files));
     for (size_t i = 0; i < v->group_count; i++)
         group_free(v->groups[i]);
-    mem_free(v->groups);
-    v->groups = NULL;
+    mem_free(take(&v->groups));
     v->group_count = 0;
     prompt_set_groups(&v->recorders, NULL, 0);
     findings_set_groups(&v->findings, NULL, 0);
@@ -245,8 +238,7 @@ static bool waits_for_directory(struct vmalert *v, const struct rule_files *file
     if (is_waiting)
         return true;
     v->reload.directory_missing_since = now;
-    timer_init(&v->reload.directory_timer, on_directory_timer, v);
-    env_timer_after(v->env, &v->reload.directory_timer, DIRECTORY_GRACE);
+    env_timer_start(v->env, &v->reload.directory_timer, DIRECTORY_GRACE, on_directory_timer, v);
     log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
                "directory \"%.*s\" has no rules any more; its groups stop if that is still so in "
                "%d seconds",
@@ -285,7 +277,7 @@ static void update_groups(void *owner)
     struct slice slice = slice_begin(v->env, GROUPS_PER_SLICE);
     while (v->reload.apply.next_group < files->group_count && slice_has_time(&slice)) {
         const struct group_conf *conf = &files->groups[v->reload.apply.next_group++];
-        struct group *g = map_find(&v->reload.apply.running, conf->id, has_id, &conf->id);
+        struct group *g = map_find(&v->reload.apply.running, conf->id, map_eq_any, NULL);
         if (g && g->conf->checksum != conf->checksum)
             update_group(g, conf);
     }
@@ -306,8 +298,7 @@ static void begin_update(struct vmalert *v, struct rule_files *files)
     v->reload.apply.next_group = 0;
     for (size_t i = 0; i < v->group_count; i++)
         map_insert(&v->reload.apply.running, v->groups[i]->conf->id, v->groups[i]);
-    timer_init(&v->reload.apply.timer, update_groups, v);
-    env_timer_after(v->env, &v->reload.apply.timer, 0);
+    env_timer_start(v->env, &v->reload.apply.timer, 0, update_groups, v);
 }
 
 // Fails if a label calls a template that the active set defines and `fresh` does not. The label
@@ -372,8 +363,7 @@ static void recheck_if_rules_are_lost(struct vmalert *v, const struct rule_files
         return;
     r->recheck_until = now + RECHECK_FOR;
     env_timer_cancel(v->env, &r->recheck_timer);
-    timer_init(&r->recheck_timer, on_recheck_timer, v);
-    env_timer_after(v->env, &r->recheck_timer, RECHECK_INTERVAL);
+    env_timer_start(v->env, &r->recheck_timer, RECHECK_INTERVAL, on_recheck_timer, v);
 }
 
 // Applies the reread files. Compiled texts depend on their template set, so if the templates have
@@ -464,10 +454,8 @@ static void end_reload(struct vmalert *v, const struct err *err)
         v->reload.error_count++;
     schedule_check(v);
     uint64_t served_number = v->reload.served_number;
-    if (v->reload.is_queued) {
-        v->reload.is_queued = false;
+    if (take(&v->reload.is_queued))
         start_reload(v);
-    }
     report_reload(v, served_number, err);
 }
 
@@ -481,19 +469,16 @@ static void discard_recheck(struct vmalert *v, const struct reread_result *resul
     }
     v->reload.phase = RELOAD_IDLE;
     rule_urls_free(take(&v->reload.urls));
-    if (v->reload.is_queued) {
-        v->reload.is_queued = false;
+    if (take(&v->reload.is_queued))
         start_reload(v);
-    }
 }
 
 static void on_reread(void *owner, const struct reread_result *result, const struct err *why)
 {
     struct vmalert *v = owner;
     struct err err = *why;
-    bool has_files = result && result->files, is_recheck = v->reload.is_recheck;
+    bool has_files = result && result->files, is_recheck = take(&v->reload.is_recheck);
     v->reload.reread = NULL;
-    v->reload.is_recheck = false;
     if (has_files)
         last_good_keep(running_groups_of(v), result->files);
     if (is_recheck &&

@@ -254,8 +254,7 @@ bool vmalert_replay(struct vmalert *v, void (*print_text)(void *owner, str text)
     if (job->directory.n) {
         job->options.is_sending = is_sending;
         read_note(job);
-        timer_init(&job->check_timer, on_check_timer, job);
-        env_timer_after(v->env, &job->check_timer, CHECK_INTERVAL);
+        env_timer_start(v->env, &job->check_timer, CHECK_INTERVAL, on_check_timer, job);
     }
     job->replay = replay_start(&v->shared, v->config.first_files, &job->options, on_replayed, job);
     return true;
