@@ -86,9 +86,8 @@ bool options_take(struct cluster *c, const struct cluster_options *o, struct err
 
 static void warn_unparsable(const struct cluster *c, const char *which, str host)
 {
-    log_printf(&c->log, LOG_WARN, LOG_WHERE,
-               "couldn't deduce an advertise address: failed to parse %s addr '%.*s'", which,
-               STR(host));
+    log_warnf(&c->log, "couldn't deduce an advertise address: failed to parse %s addr '%.*s'",
+              which, STR(host));
 }
 
 // If the host is not an IP address, the node listens on all interfaces, as upstream does.

@@ -64,7 +64,7 @@ static const char *find_env(UNUSED void *owner, const char *name)
 
 static void fatal(const struct env *env, const struct err *err)
 {
-    log_printf(&env->log, LOG_ERROR, LOG_WHERE, "%.*s", STR(err_str(err)));
+    log_errorf(&env->log, "%.*s", STR(err_str(err)));
 }
 
 // Prints an error before logging is set up, in the format of Go's standard logger.
@@ -94,8 +94,8 @@ static void on_signal(void *owner, int signum)
     }
     if (p->app->stop.phase != STOP_NONE)
         return;
-    log_printf(&p->env->log, LOG_INFO, LOG_WHERE, "service received signal %s",
-               signum == SIGINT ? "interrupt" : "terminated");
+    log_infof(&p->env->log, "service received signal %s",
+              signum == SIGINT ? "interrupt" : "terminated");
     service_stopping(&p->service);
     vmalert_stop(p->app, on_stopped, p);
 }
@@ -135,17 +135,15 @@ static bool set_up_log(struct program *p, const struct vmalert_options *o, struc
 static void log_flags(const struct env *env, const struct vmalert_options *opt)
 {
     const struct flags *flags = opt->flags;
-    log_printf(&env->log, LOG_INFO, LOG_WHERE, "build version: %s, commit %s", VMALERT_VERSION,
-               TOCSIN_COMMIT);
-    log_printf(&env->log, LOG_INFO, LOG_WHERE, "command-line flags");
+    log_infof(&env->log, "build version: %s, commit %s", VMALERT_VERSION, TOCSIN_COMMIT);
+    log_infof(&env->log, "command-line flags");
     for (size_t i = 0; i < flags->count; i++) {
         defer(buf_done) struct buf value = {0}, quoted = {0};
         if (!flags->items[i].is_set || !*flags->items[i].is_set)
             continue;
         buf_put_flag_value(&value, &flags->items[i], opt);
         buf_put_quoted(&quoted, buf_str(&value));
-        log_printf(&env->log, LOG_INFO, LOG_WHERE, "  -%s=%.*s", flags->items[i].name,
-                   STR(buf_str(&quoted)));
+        log_infof(&env->log, "  -%s=%.*s", flags->items[i].name, STR(buf_str(&quoted)));
     }
     ignored_flags_warn(flags, &env->log);
 }
@@ -353,7 +351,7 @@ static int run(struct program *p, struct vmalert_options *opt)
     crash_file_close();
     process_metrics_free(process);
     invariants_log(&p->env->log);
-    log_printf(&p->env->log, LOG_INFO, LOG_WHERE, "successfully shut down");
+    log_infof(&p->env->log, "successfully shut down");
     return 0;
 }
 

@@ -83,3 +83,7 @@ bool log_level_parse(str name, enum log_level *ret); // debug info warn error, a
 #define log_info(l, msg, ...)  log_write((l), LOG_INFO, LOG_WHERE, S(msg), LOG_ATTRS(__VA_ARGS__))
 #define log_warn(l, msg, ...)  log_write((l), LOG_WARN, LOG_WHERE, S(msg), LOG_ATTRS(__VA_ARGS__))
 #define log_error(l, msg, ...) log_write((l), LOG_ERROR, LOG_WHERE, S(msg), LOG_ATTRS(__VA_ARGS__))
+
+#define log_infof(l, ...)  log_printf((l), LOG_INFO, LOG_WHERE, __VA_ARGS__)
+#define log_warnf(l, ...)  log_printf((l), LOG_WARN, LOG_WHERE, __VA_ARGS__)
+#define log_errorf(l, ...) log_printf((l), LOG_ERROR, LOG_WHERE, __VA_ARGS__)

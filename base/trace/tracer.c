@@ -130,7 +130,7 @@ static void on_response(void *owner, const struct http_response *response, const
         read_response(t, response, &o);
     bool has_failed = o.exported_count < t->batch_count;
     if (has_failed && !t->has_logged_failure)
-        log_printf(&t->env->log, LOG_ERROR, LOG_WHERE, "cannot export traces: %.*s",
+        log_errorf(&t->env->log, "cannot export traces: %.*s",
                    STR(err_str(response ? &o.err : why)));
     t->has_logged_failure = has_failed;
     if (!o.may_retry || ++t->failures == TRACER_ATTEMPTS_MAX)

@@ -17,9 +17,9 @@ struct hysteresis *hysteresis_new(const struct rule *r)
     h->first_at = TIME_UNSET;
     if (threshold_read(r->group->type, r->conf, &h->mem, &h->threshold, &err))
         return h;
-    log_printf(&r->shared->env->log, LOG_WARN, LOG_WHERE,
-               "group \"%.*s\": rule \"%.*s\": " RECOVERY_THRESHOLD_ANNOTATION " is ignored: %.*s",
-               STR(r->group->name), STR(r->conf->name), STR(err_str(&err)));
+    log_warnf(&r->shared->env->log,
+              "group \"%.*s\": rule \"%.*s\": " RECOVERY_THRESHOLD_ANNOTATION " is ignored: %.*s",
+              STR(r->group->name), STR(r->conf->name), STR(err_str(&err)));
     hysteresis_free(h);
     return NULL;
 }

@@ -89,9 +89,8 @@ static void on_response(void *owner, const struct http_response *response, const
     struct err err = *why;
     if (!roster_check_response(response, &err) || !read_states(f, response->body, &err)) {
         h->stats.errors++;
-        log_printf(&h->opt.env->log, LOG_WARN, LOG_WHERE,
-                   "cannot take groups over from member %u: %.*s", number_of(f),
-                   STR(err_str(&err)));
+        log_warnf(&h->opt.env->log, "cannot take groups over from member %u: %.*s", number_of(f),
+                  STR(err_str(&err)));
     }
     f->call = NULL;
     f->count = 0;

@@ -75,11 +75,10 @@ static void note_presence(struct peer *p)
     compare_files(p);
     const char *conflict = find_conflict(p);
     if (p->state != PEER_PRESENT)
-        log_printf(log, LOG_INFO, LOG_WHERE, "member %u at %.*s is there", p->report.number,
-                   STR(p->shown));
+        log_infof(log, "member %u at %.*s is there", p->report.number, STR(p->shown));
     if (conflict && conflict != p->conflict)
-        log_printf(log, LOG_WARN, LOG_WHERE, "member %u of %u at %.*s has %s", p->report.number,
-                   p->report.count, STR(p->shown), conflict);
+        log_warnf(log, "member %u of %u at %.*s has %s", p->report.number, p->report.count,
+                  STR(p->shown), conflict);
     mem_free(take(&p->error));
     p->conflict = conflict;
     p->state = PEER_PRESENT;
@@ -228,8 +227,7 @@ static void on_found(void *owner, const str *addresses, size_t count)
     roster_tidy(r);
     for (size_t i = 0; i < count && err.code == ERR_NONE; i++) {
         if (!peer_add(r, search, urls[i], &err))
-            log_printf(&r->env->log, LOG_ERROR, LOG_WHERE, "%.*s: the others are left out",
-                       STR(err_str(&err)));
+            log_errorf(&r->env->log, "%.*s: the others are left out", STR(err_str(&err)));
     }
     search->has_result = true;
     r->opt.on_change(r->opt.owner);

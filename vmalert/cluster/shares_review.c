@@ -260,8 +260,8 @@ static void review_number(struct shares *s)
     if (s->own.count || s->own.is_leaving || !(taken & report_bit(&s->own)) || taken == UINT64_MAX)
         return;
     s->own.number = (uint8_t)__builtin_ctzll(placement_highest(env_random(s->env), ~taken, 1));
-    log_printf(&s->env->log, LOG_INFO, LOG_WHERE,
-               "another member has this one's number; continuing as member %u", s->own.number);
+    log_infof(&s->env->log, "another member has this one's number; continuing as member %u",
+              s->own.number);
 }
 
 static void review_members(struct shares *s, struct review *r)
@@ -288,12 +288,12 @@ static void review_members(struct shares *s, struct review *r)
 static void log_failover(const struct shares *s, size_t before, enum notifier_state notifiers)
 {
     if (!before && s->groups.failed_over)
-        log_printf(&s->env->log, LOG_WARN, LOG_WHERE, "groups fail over to other members: %s",
-                   notifiers == NOTIFIERS_DOWN
-                       ? "this one reaches no notifier"
-                       : "the datasource fails or responds partially for this one");
+        log_warnf(&s->env->log, "groups fail over to other members: %s",
+                  notifiers == NOTIFIERS_DOWN
+                      ? "this one reaches no notifier"
+                      : "the datasource fails or responds partially for this one");
     else if (before && !s->groups.failed_over && !s->own.is_leaving)
-        log_printf(&s->env->log, LOG_INFO, LOG_WHERE, "no group is failed over any more");
+        log_infof(&s->env->log, "no group is failed over any more");
 }
 
 // Returns whether this member has handed everything over and may exit. That is decided only on
@@ -310,8 +310,8 @@ static bool may_leave(const struct shares *s, const struct review *r)
 static void finish_leaving(struct shares *s, size_t untaken)
 {
     if (untaken)
-        log_printf(&s->env->log, LOG_WARN, LOG_WHERE,
-                   "leaving although the alerts of %zu groups have not been taken over", untaken);
+        log_warnf(&s->env->log,
+                  "leaving although the alerts of %zu groups have not been taken over", untaken);
     take (&s->on_left)(s->opt.owner);
 }
 

@@ -43,6 +43,6 @@ void ignored_flags_warn(const struct flags *flags, const struct log *log)
     for (size_t i = 0; i < flags->count; i++) {
         const struct flag *f = &flags->items[i];
         if (f->is_set && *f->is_set && str_eq(str_c(f->help), S(NO_LICENSE)))
-            log_printf(log, LOG_WARN, LOG_WHERE, "-%s is ignored: no licence is needed", f->name);
+            log_warnf(log, "-%s is ignored: no licence is needed", f->name);
     }
 }

@@ -24,7 +24,7 @@ static void complain(const struct password *p, const struct err *why)
         buf_put(&shown, p->source);
     else
         buf_put_hidden_url(&shown, p->source, p->source);
-    log_printf(&p->env->log, LOG_ERROR, LOG_WHERE,
+    log_errorf(&p->env->log,
                "flagutil: fall back to the previous password for -%s, which cannot be refreshed "
                "from \"%.*s\": %.*s",
                p->flag, STR(buf_str(&shown)), STR(err_str(why)));
@@ -41,7 +41,7 @@ static void take_value(struct password *p, str text)
         err_set(&err, ERR_INVALID, "it is empty");
         complain(p, &err);
     } else if (!p->is_empty) {
-        log_printf(&p->env->log, LOG_ERROR, LOG_WHERE,
+        log_errorf(&p->env->log,
                    "the file or URL of -%s is empty, so requests are rejected until it has a value",
                    p->flag);
     }

@@ -180,9 +180,8 @@ static void finish(struct push_metrics *p)
 {
     void (*on_ended)(void *) = take(&p->on_ended);
     env_timer_cancel(p->env, &p->timer);
-    log_printf(&p->env->log, LOG_INFO, LOG_WHERE,
-               "pushing metrics on shutdown finished in %.3f seconds",
-               dur_to_seconds(env_mono(p->env) - p->end_began));
+    log_infof(&p->env->log, "pushing metrics on shutdown finished in %.3f seconds",
+              dur_to_seconds(env_mono(p->env) - p->end_began));
     on_ended(p->owner);
 }
 
@@ -195,14 +194,13 @@ static void on_pushed(void *owner, const struct http_response *response, const s
     if (!response || response->status / 100 != 2) {
         metric_inc(t->errors);
         if (response)
-            log_printf(&p->env->log, LOG_ERROR, LOG_WHERE,
+            log_errorf(&p->env->log,
                        "failed to push metrics to \"%.*s\": unexpected status code in response "
                        "from \"%.*s\": %d; expecting 2xx; response body: \"%.*s\"",
                        STR(t->shown), STR(t->shown), response->status,
                        STR(str_slice(response->body, 0, ERR_TEXT_BYTES)));
         else
-            log_printf(&p->env->log, LOG_ERROR, LOG_WHERE,
-                       "failed to push metrics to \"%.*s\": %.*s", STR(t->shown),
+            log_errorf(&p->env->log, "failed to push metrics to \"%.*s\": %.*s", STR(t->shown),
                        STR(err_str(why)));
     }
     if (--p->open_count == 0 && p->on_ended)

@@ -178,8 +178,7 @@ static bool read_source(struct rule_reader *r, str text, struct err *err)
     buf_put_quoted(&quoted, buf_str(&name));
     str shown = buf_str(&quoted);
     if (!r->is_quiet)
-        log_printf(&r->env->log, LOG_INFO, LOG_WHERE, "found %zu files to read from %.*s",
-                   found.count, STR(shown));
+        log_infof(&r->env->log, "found %zu files to read from %.*s", found.count, STR(shown));
     for (size_t i = 0; i < found.count; i++) {
         if (!read_file(r, found.paths[i], shown, err))
             return false;
@@ -187,8 +186,8 @@ static bool read_source(struct rule_reader *r, str text, struct err *err)
     for (size_t i = 0; i < found.unlisted_count; i++)
         vec_push_in(&r->unlisted, &r->mem, found.unlisted[i]);
     if (!r->is_quiet)
-        log_printf(&r->env->log, LOG_INFO, LOG_WHERE, "finished reading %zu files in %s from %.*s",
-                   found.count, dur_text(env_mono(r->env) - began).c, STR(shown));
+        log_infof(&r->env->log, "finished reading %zu files in %s from %.*s", found.count,
+                  dur_text(env_mono(r->env) - began).c, STR(shown));
     return true;
 }
 
@@ -206,7 +205,7 @@ static bool add_unlisted(struct rule_reader *r, str directory, struct err *err)
         add_file(r, hash, arena_str(&r->mem, path), S(""), why);
     }
     if (!r->is_quiet)
-        log_printf(&r->env->log, LOG_WARN, LOG_WHERE, "%.*s", STR(why));
+        log_warnf(&r->env->log, "%.*s", STR(why));
     return true;
 }
 
@@ -312,7 +311,7 @@ static void warn(const struct rule_reader *r, str text, struct arena *mem)
     if (r->opt->print_remark)
         r->opt->print_remark(r->opt->print_owner, arena_printf(mem, "warning: %.*s\n", STR(text)));
     else
-        log_printf(&r->env->log, LOG_WARN, LOG_WHERE, "%.*s", STR(text));
+        log_warnf(&r->env->log, "%.*s", STR(text));
 }
 
 static void show_remarks(const struct rule_reader *r, const struct rule_files *parsed)
@@ -350,7 +349,7 @@ void rule_reader_warn(const struct rule_reader *r, const struct rule_files *pars
         return;
     defer(buf_done) struct buf names = {0};
     put_sources(&names, r->opt, ';');
-    log_printf(&r->env->log, LOG_WARN, LOG_WHERE, "no groups found in %.*s", STR(buf_str(&names)));
+    log_warnf(&r->env->log, "no groups found in %.*s", STR(buf_str(&names)));
 }
 
 // Also frees the reader.

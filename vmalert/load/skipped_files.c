@@ -39,7 +39,7 @@ void skipped_files_set(struct skipped_files *s, const struct rule_files *files,
         s->items[i] = (struct invalid_file){
             name, replace_all(file->error, file->name, name, &s->mem), file->is_unreadable};
         s->has_unreadable |= file->is_unreadable;
-        log_printf(log, LOG_ERROR, LOG_WHERE,
+        log_errorf(log,
                    "cannot parse configuration file: skipping invalid rule file \"%.*s\"; its last "
                    "loaded version, if any, stays active: %.*s",
                    STR(s->items[i].name), STR(s->items[i].error));

@@ -340,7 +340,7 @@ static void on_drain_timer(void *owner)
     struct notifiers *n = owner;
     for (size_t i = 0; i < n->count; i++) {
         if (!notifier_queue_stats(n->items[i]->queue).is_idle)
-            log_printf(&n->env->log, LOG_ERROR, LOG_WHERE,
+            log_errorf(&n->env->log,
                        "addr \"%.*s\" does not respond: the last alerts may not have reached it",
                        STR(n->items[i]->shown));
     }

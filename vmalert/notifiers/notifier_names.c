@@ -33,11 +33,11 @@ static void on_addresses(void *owner, const struct dns_record *records, size_t c
         env_timer_after(n->env, &n->timer, NOTIFIER_NAMES_INTERVAL);
         return;
     }
-    log_printf(&n->env->log, LOG_WARN, LOG_WHERE,
-               "notifier host \"%s\" has %zu addresses, but each alert is sent to only one of "
-               "them. To reach every Alertmanager, use -notifier.url=http://srv+NAME, or "
-               "dns_sd_configs in -notifier.config",
-               n->host, server_count);
+    log_warnf(&n->env->log,
+              "notifier host \"%s\" has %zu addresses, but each alert is sent to only one of "
+              "them. To reach every Alertmanager, use -notifier.url=http://srv+NAME, or "
+              "dns_sd_configs in -notifier.config",
+              n->host, server_count);
 }
 
 static void look_up(void *owner)

@@ -35,8 +35,8 @@ static struct notifier *notifier_at(const struct notifier_search *s, str address
     struct notifier *n = find(s, options.url);
     n = n ? notifier_ref(n) : notifier_new(&options, s->opt.show_url, &err);
     if (!n) // the error text is not logged, since it would quote the password
-        log_printf(&s->env->log, LOG_ERROR, LOG_WHERE,
-                   "failed to init notifier for \"%.*s\": it makes no valid URL", STR(address));
+        log_errorf(&s->env->log, "failed to init notifier for \"%.*s\": it makes no valid URL",
+                   STR(address));
     return n;
 }
 
@@ -50,8 +50,7 @@ static void on_found(void *owner, const str *addresses, size_t count)
         return;
     if (count > NOTIFIER_TARGETS_MAX) {
         count = NOTIFIER_TARGETS_MAX;
-        log_printf(&s->env->log, LOG_ERROR, LOG_WHERE,
-                   "more than %zu notifiers: the others are left out", count);
+        log_errorf(&s->env->log, "more than %zu notifiers: the others are left out", count);
     }
     struct notifier **all = mem_array(struct notifier *, count + notifiers_count(s->set));
     size_t own_count = 0;

@@ -226,7 +226,7 @@ void notifier_tenant_postpone(struct notifier_tenant *tenant, struct notice *not
     mark_missed(tenant, notice);
     n->stats.put_off++;
     if (!tenant->is_full)
-        log_printf(&tenant->queue->all->env->log, LOG_ERROR, LOG_WHERE,
+        log_errorf(&tenant->queue->all->env->log,
                    "%zu alerts wait for addr \"%.*s\"; others are sent at their next evaluation",
                    notifier_tenant_waiting_count(tenant) +
                        notifier_withheld_count(tenant->withheld),
@@ -326,9 +326,8 @@ void notifier_tenant_note_success(struct notifier_tenant *tenant, const struct g
     tenant->health = TENANT_HEALTHY;
     describe(tenant, group, &name);
     buf_put_time(&since, tenant->failing_since, 0, 0);
-    log_printf(&tenant->queue->all->env->log, LOG_INFO, LOG_WHERE,
-               "%.*s accepts alerts again; it had failed since %.*s", STR(buf_str(&name)),
-               STR(buf_str(&since)));
+    log_infof(&tenant->queue->all->env->log, "%.*s accepts alerts again; it had failed since %.*s",
+              STR(buf_str(&name)), STR(buf_str(&since)));
 }
 
 void notifier_tenant_note_failure(struct notifier_tenant *tenant, const struct group_conf *group,
@@ -354,7 +353,7 @@ void notifier_tenant_note_failure(struct notifier_tenant *tenant, const struct g
     tenant->logged_at = env_mono(env);
     describe(tenant, group, &name);
     buf_put_time(&since, tenant->failing_since, 0, 0);
-    log_printf(&env->log, LOG_ERROR, LOG_WHERE,
+    log_errorf(&env->log,
                "notifier failure: failed to send alerts to %.*s: %.*s; since %.*s, sent again at "
                "each evaluation",
                STR(buf_str(&name)), STR(err_str(err)), STR(buf_str(&since)));
@@ -375,8 +374,8 @@ void notifier_tenant_note_shedding(struct notifier_tenant *tenant, const struct 
         return;
     s->next_log_at = env_mono(env) + TENANT_LOG_INTERVAL;
     describe(tenant, group, &name);
-    log_printf(&env->log, LOG_WARN, LOG_WHERE,
-               "%.*s has rejected %llu new alerts and accepted the others; they are sent again at "
-               "each evaluation: %.*s",
-               STR(buf_str(&name)), (unsigned long long)count, STR(cause));
+    log_warnf(&env->log,
+              "%.*s has rejected %llu new alerts and accepted the others; they are sent again at "
+              "each evaluation: %.*s",
+              STR(buf_str(&name)), (unsigned long long)count, STR(cause));
 }

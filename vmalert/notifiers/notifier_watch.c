@@ -69,7 +69,7 @@ static void log_duplicate(const struct builder *b, const struct notifier_target 
         return;
     buf_put_label_list(&before, meta);
     buf_put_label_list(&after, &target->labels);
-    log_printf(&w->env->log, LOG_ERROR, LOG_WHERE,
+    log_errorf(&w->env->log,
                "skipping duplicate target with identical address \"%.*s\"; discovery or relabeling "
                "yields it twice; original labels: %.*s; resulting labels: %.*s",
                STR(shown_target(target->url, target->labels.mem)), STR(buf_str(&before)),
@@ -81,8 +81,8 @@ static bool has_room(struct builder *b)
     if (b->count < NOTIFIER_TARGETS_MAX)
         return true;
     if (!b->is_full)
-        log_printf(&b->g->watch->env->log, LOG_ERROR, LOG_WHERE,
-                   "more than %zu notifiers: the others are left out", NOTIFIER_TARGETS_MAX);
+        log_errorf(&b->g->watch->env->log, "more than %zu notifiers: the others are left out",
+                   NOTIFIER_TARGETS_MAX);
     b->is_full = true;
     return false;
 }
@@ -140,9 +140,8 @@ static void begin_kind(struct builder *b, enum sd_kind_id kind)
 
 static void log_failure(const struct builder *b, const struct err *err)
 {
-    log_printf(&b->g->watch->env->log, LOG_ERROR, LOG_WHERE,
-               "failed to init notifier for \"%s\": %.*s", SD_KIND_TABLE[b->kind]->name,
-               STR(err_str(err)));
+    log_errorf(&b->g->watch->env->log, "failed to init notifier for \"%s\": %.*s",
+               SD_KIND_TABLE[b->kind]->name, STR(err_str(err)));
 }
 
 static void add_found(struct builder *b, const struct sd_targets *found, size_t own_count,
@@ -347,10 +346,10 @@ static void take_over(struct generation *g)
     refresh(g);
     const struct source *awaited = g->former.count ? find_awaited(g, NULL) : NULL;
     if (awaited)
-        log_printf(&w->env->log, LOG_WARN, LOG_WHERE,
-                   "the discovery of %.*s has found no notifier yet; the former ones stay until "
-                   "it does: %zu",
-                   STR(sought_by(g, *awaited)), g->former.count);
+        log_warnf(&w->env->log,
+                  "the discovery of %.*s has found no notifier yet; the former ones stay until "
+                  "it does: %zu",
+                  STR(sought_by(g, *awaited)), g->former.count);
     generation_free(old);
     void (*on_ready)(void *) = w->on_ready;
     w->on_ready = NULL;

@@ -51,13 +51,12 @@ static void check_protection(struct vmalert *v)
     const struct server_flags *f = &v->opt->server;
     v->web.login_mistake = find_login_mistake(v->opt);
     if (v->web.login_mistake.n)
-        log_printf(
-            &v->env->log, LOG_ERROR, LOG_WHERE,
+        log_errorf(
+            &v->env->log,
             "%.*s; rules are evaluated, but all HTTP requests except the probes are rejected",
             STR(v->web.login_mistake));
     if (server_flags_has_unused_file(f, &f->tls_cert_file, &f->tls))
-        log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
-                   "-tlsCertFile has no effect without -tls, so plain HTTP is served");
+        log_warnf(&v->env->log, "-tlsCertFile has no effect without -tls, so plain HTTP is served");
 }
 
 // Writes the bound address, so that port 0 shows as the port that was chosen.
@@ -74,10 +73,10 @@ static void log_start(const struct env *env, const struct web_listener *l)
     defer(buf_done) struct buf addr = {0};
     put_address(&addr, l);
     if (l->bound.ip_bytes)
-        log_printf(&env->log, LOG_INFO, LOG_WHERE, "started server at %s://%.*s/",
-                   l->has_tls ? "https" : "http", STR(buf_str(&addr)));
+        log_infof(&env->log, "started server at %s://%.*s/", l->has_tls ? "https" : "http",
+                  STR(buf_str(&addr)));
     else
-        log_printf(&env->log, LOG_INFO, LOG_WHERE, "started server at %.*s", STR(buf_str(&addr)));
+        log_infof(&env->log, "started server at %.*s", STR(buf_str(&addr)));
 }
 
 static bool start_server(struct vmalert *v, size_t i, struct err *err)
@@ -107,9 +106,9 @@ static bool start_server(struct vmalert *v, size_t i, struct err *err)
     if (server_flags_is_unix(f, i, &path))
         options.unix_path = path;
     else if (!f->enable_tcp6 && net_is_ipv6_addr(listen))
-        log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
-                   "%.*s looks like an IPv6 address, which is served with -enableTCP6 only",
-                   STR(listen));
+        log_warnf(&v->env->log,
+                  "%.*s looks like an IPv6 address, which is served with -enableTCP6 only",
+                  STR(listen));
     l->server = env_http_listen(v->env, &options, &l->bound, err);
     if (!l->server && l->has_tls && err->code != ERR_NETWORK)
         return server_flags_wrap_tls(f, i, err);
@@ -144,8 +143,8 @@ void vmalert_servers_log_delay(const struct vmalert *v)
     for (size_t i = 0; i < v->web.listener_count && delay > 0; i++) {
         defer(buf_done) struct buf addr = {0};
         put_address(&addr, &v->web.listeners[i]);
-        log_printf(
-            &v->env->log, LOG_INFO, LOG_WHERE,
+        log_infof(
+            &v->env->log,
             "Waiting for %.3fs before shutdown of http server \"%.*s\", during which /health fails",
             dur_to_seconds(delay), STR(buf_str(&addr)));
     }
@@ -167,8 +166,8 @@ void vmalert_servers_stop(struct vmalert *v, void (*on_stopped)(void *owner))
         defer(buf_done) struct buf addr = {0};
         put_address(&addr, l);
         if (v->opt->server.shutdown_delay > 0)
-            log_printf(&v->env->log, LOG_INFO, LOG_WHERE,
-                       "Starting shutdown for http server \"%.*s\"", STR(buf_str(&addr)));
+            log_infof(&v->env->log, "Starting shutdown for http server \"%.*s\"",
+                      STR(buf_str(&addr)));
         env_http_server_stop(v->env, take(&l->server),
                              v->opt->server.max_graceful_shutdown_duration, on_stopped, v);
     }

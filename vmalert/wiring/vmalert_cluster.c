@@ -194,9 +194,9 @@ bool vmalert_cluster_init(struct vmalert *v, struct err *err)
     if (has_peers && v->notifiers)
         probe_notifiers(v);
     if (!has_peers)
-        log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
-                   "without -cluster.peer or -cluster.selector the members do not see each other: "
-                   "there is no failover, and groups move without their alerts");
+        log_warnf(&v->env->log,
+                  "without -cluster.peer or -cluster.selector the members do not see each other: "
+                  "there is no failover, and groups move without their alerts");
     return !has_peers || add_peers(v, err);
 }
 

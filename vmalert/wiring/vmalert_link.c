@@ -60,7 +60,6 @@ void vmalert_alert_link(void *owner, const struct group *g, const struct alertin
     struct err err = ERR_INIT;
     if (rule_text_expand(&v->shared.templates, &v->config.link.items[0], &data, &queries, &mem,
                          &path, &err) != RULE_EXPAND_OK)
-        log_printf(&v->env->log, LOG_ERROR, LOG_WHERE, "cannot template alert source: %.*s",
-                   STR(err_str(&err)));
+        log_errorf(&v->env->log, "cannot template alert source: %.*s", STR(err_str(&err)));
     put_path(v, path, out);
 }

@@ -239,10 +239,10 @@ static bool waits_for_directory(struct vmalert *v, const struct rule_files *file
         return true;
     v->reload.directory_missing_since = now;
     env_timer_start(v->env, &v->reload.directory_timer, DIRECTORY_GRACE, on_directory_timer, v);
-    log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
-               "directory \"%.*s\" has no rules any more; its groups stop if that is still so in "
-               "%d seconds",
-               STR(directory_of(lost)), (int)(DIRECTORY_GRACE / DUR_SECONDS(1)));
+    log_warnf(&v->env->log,
+              "directory \"%.*s\" has no rules any more; its groups stop if that is still so in "
+              "%d seconds",
+              STR(directory_of(lost)), (int)(DIRECTORY_GRACE / DUR_SECONDS(1)));
     return true;
 }
 
@@ -263,7 +263,7 @@ static void activate_files(struct vmalert *v, struct rule_files *files, bool tem
     if (v->config.skipped_files.count)
         return;
     v->reload.succeeded_at = env_now(v->env);
-    log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "Rules reloaded successfully");
+    log_infof(&v->env->log, "Rules reloaded successfully");
 }
 
 static void end_reload(struct vmalert *v, const struct err *err);
@@ -449,7 +449,7 @@ static void end_reload(struct vmalert *v, const struct err *err)
     mem_free(v->reload.error);
     v->reload.error = err->code == ERR_NONE ? NULL : mem_dup(err_str(err));
     if (v->reload.error)
-        log_printf(&v->env->log, LOG_ERROR, LOG_WHERE, "%.*s", STR(err_str(err)));
+        log_errorf(&v->env->log, "%.*s", STR(err_str(err)));
     if (v->reload.error || v->config.skipped_files.count)
         v->reload.error_count++;
     schedule_check(v);
@@ -554,7 +554,7 @@ void vmalert_reload(struct vmalert *v, bool is_requested)
         v->reload.request_count++;
         v->env->reload_count++;
         v->reload.is_requested = true;
-        log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "SIGHUP received. Going to reload rules ...");
+        log_infof(&v->env->log, "SIGHUP received. Going to reload rules ...");
     }
     // If a reload is running, queue another: the running one may have read the files before they
     // changed.

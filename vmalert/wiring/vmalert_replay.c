@@ -116,19 +116,19 @@ static void read_note(struct replay_job *job)
     if (!replay_note_read(env, job->directory, &old))
         return;
     if (old.task != job->note.task) {
-        log_printf(&env->log, LOG_WARN, LOG_WHERE,
-                   "the replay that was interrupted had other rules or flags: this one begins at "
-                   "its start");
+        log_warnf(&env->log,
+                  "the replay that was interrupted had other rules or flags: this one begins at "
+                  "its start");
         return;
     }
     job->note = old;
     job->options.to.t = old.to;
     job->options.start = job->reached = old.place;
-    log_printf(&env->log, LOG_INFO, LOG_WHERE,
-               "replay continues where it was interrupted: %llu of %zu groups and %llu rules of "
-               "the next are done",
-               (unsigned long long)old.place.group, job->app->config.first_files->group_count,
-               (unsigned long long)old.place.rule);
+    log_infof(&env->log,
+              "replay continues where it was interrupted: %llu of %zu groups and %llu rules of "
+              "the next are done",
+              (unsigned long long)old.place.group, job->app->config.first_files->group_count,
+              (unsigned long long)old.place.rule);
 }
 
 static void reach(struct replay_job *job)
@@ -181,7 +181,7 @@ static void on_drained(void *owner)
                 (unsigned long long)dropped,
                 (unsigned long long)job->samples * job->app->write.count);
     } else {
-        log_printf(&job->app->env->log, LOG_INFO, LOG_WHERE, "replay succeed!");
+        log_infof(&job->app->env->log, "replay succeed!");
     }
     job->on_done(job->owner, &job->err);
 }
@@ -210,9 +210,8 @@ static void on_replayed(void *owner, uint64_t samples, const struct err *err)
     job->is_over = true;
     reach(job);
     if (err->code == ERR_NONE) {
-        log_printf(&job->app->env->log, LOG_INFO, LOG_WHERE,
-                   "replay evaluation finished, generated %llu samples",
-                   (unsigned long long)samples);
+        log_infof(&job->app->env->log, "replay evaluation finished, generated %llu samples",
+                  (unsigned long long)samples);
         if (job->directory.n == 0)
             drain(job);
         return;

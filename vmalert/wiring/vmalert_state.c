@@ -36,7 +36,7 @@ static void open_file(struct vmalert *v, struct detached_alerts *into)
         .owner = v,
     };
     if (options.safe_mode)
-        log_printf(&v->env->log, LOG_ERROR, LOG_WHERE,
+        log_errorf(&v->env->log,
                    "safe mode, after repeated crashes: the stored alerts are set aside. To leave "
                    "safe mode, restart the process with SIGTERM");
     v->state = state_file_open(&options, into);
@@ -53,9 +53,9 @@ void vmalert_state_init(struct vmalert *v)
                       "1 while another process has -storageDataPath, and this one stores nothing");
     metric_set(v->state_locked, v->opt->is_storage_locked);
     if (v->opt->is_storage_locked)
-        log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
-                   "-storageDataPath is in use by another process; alerts are not stored until it "
-                   "is free");
+        log_warnf(&v->env->log,
+                  "-storageDataPath is in use by another process; alerts are not stored until it "
+                  "is free");
     else
         open_file(v, v->detached);
 }
@@ -75,7 +75,7 @@ static void merge_file(struct vmalert *v)
 void vmalert_state_open_late(struct vmalert *v)
 {
     bool was_limited = env_limit_file_waits(v->env, false);
-    log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "-storageDataPath is free now");
+    log_infof(&v->env->log, "-storageDataPath is free now");
     metric_set(v->state_locked, 0);
     if (v->config.first_files)
         open_file(v, v->detached);

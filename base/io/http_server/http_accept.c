@@ -50,9 +50,8 @@ static void pending_reject(struct pending_connection *p, const struct err *why)
     mono_ns now = (mono_ns)uv_hrtime();
     if (why && (s->logged_at == 0 || now - s->logged_at >= LOG_INTERVAL)) {
         s->logged_at = now;
-        log_printf(&s->env->env.log, LOG_ERROR, LOG_WHERE,
-                   "cannot read proxy proto conn for TCP addr \"%s\": %.*s", addr_text(&p->peer).c,
-                   STR(err_str(why)));
+        log_errorf(&s->env->env.log, "cannot read proxy proto conn for TCP addr \"%s\": %.*s",
+                   addr_text(&p->peer).c, STR(err_str(why)));
     }
     close(pending_release(p));
 }

@@ -96,9 +96,8 @@ void log_queue_report(const struct log *log)
     if (count == 0 || queue.unwritten > 0)
         return;
     queue.dropped_and_logged += count;
-    log_printf(log, LOG_WARN, LOG_WHERE,
-               "%llu log lines were dropped, because their reader was too slow",
-               (unsigned long long)count);
+    log_warnf(log, "%llu log lines were dropped, because their reader was too slow",
+              (unsigned long long)count);
 }
 
 static void collect_dropped(void *counter)

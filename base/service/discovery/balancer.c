@@ -302,11 +302,10 @@ void balancer_cancel(struct env *env, struct balancer_call *call)
 static void log_lookup(struct balancer *b, bool is_failing, const struct err *why)
 {
     if (is_failing && !b->is_lookup_failing)
-        log_printf(&b->env->log, LOG_WARN, LOG_WHERE, "%.*s; keeping the %zu known before",
-                   STR(err_str(why)), b->server_count);
+        log_warnf(&b->env->log, "%.*s; keeping the %zu known before", STR(err_str(why)),
+                  b->server_count);
     if (!is_failing && b->is_lookup_failing)
-        log_printf(&b->env->log, LOG_INFO, LOG_WHERE, "found %zu servers for \"%.*s\"",
-                   b->server_count, STR(b->name));
+        log_infof(&b->env->log, "found %zu servers for \"%.*s\"", b->server_count, STR(b->name));
     b->is_lookup_failing = is_failing;
 }
 

@@ -154,14 +154,12 @@ static void log_failure(struct consul_poll *p, const struct err *err)
     str shown = item->conf->client.shown;
     item->owner->base.hub->stats.errors++;
     if (!item->datacenter)
-        log_printf(log, LOG_ERROR, LOG_WHERE, "cannot obtain consul datacenter: %.*s",
-                   STR(err_str(err)));
+        log_errorf(log, "cannot obtain consul datacenter: %.*s", STR(err_str(err)));
     else if (is_names(p))
-        log_printf(log, LOG_ERROR, LOG_WHERE,
-                   "cannot obtain Consul serviceNames from \"%.*s\": %.*s", STR(shown),
+        log_errorf(log, "cannot obtain Consul serviceNames from \"%.*s\": %.*s", STR(shown),
                    STR(err_str(err)));
     else
-        log_printf(log, LOG_ERROR, LOG_WHERE,
+        log_errorf(log,
                    "cannot obtain Consul serviceNodes for serviceName=\"%s\" from \"%.*s\": %.*s",
                    service_of(p)->name, STR(shown), STR(err_str(err)));
 }
@@ -173,7 +171,7 @@ static int64_t next_index(const struct consul_poll *p, const struct http_respons
     int64_t index;
     str value = http_header_find(r->headers, r->header_count, S("X-Consul-Index"));
     if (!str_to_i64(value, &index)) {
-        log_printf(&p->item->owner->base.env->log, LOG_ERROR, LOG_WHERE,
+        log_errorf(&p->item->owner->base.env->log,
                    "cannot find X-Consul-Index header in response from \"%.*s\"",
                    STR(p->item->conf->client.shown));
         return p->index;
@@ -320,8 +318,8 @@ static void start(struct sd *base)
         if (c->datacenter.n)
             item->datacenter = mem_dup(c->datacenter);
         poll_init(&item->names, item);
-        log_printf(&base->env->log, LOG_INFO, LOG_WHERE,
-                   "started Consul service watcher for \"%.*s\"", STR(c->client.shown));
+        log_infof(&base->env->log, "started Consul service watcher for \"%.*s\"",
+                  STR(c->client.shown));
         poll_start(&item->names);
     }
 }
@@ -336,8 +334,8 @@ static void stop(struct sd *base)
             service_free(item->services.items[j]);
         vec_done(&item->services);
         mem_free(item->datacenter);
-        log_printf(&sd->base.env->log, LOG_INFO, LOG_WHERE,
-                   "stopped Consul service watcher for \"%.*s\"", STR(item->conf->client.shown));
+        log_infof(&sd->base.env->log, "stopped Consul service watcher for \"%.*s\"",
+                  STR(item->conf->client.shown));
     }
 }
 

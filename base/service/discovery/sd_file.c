@@ -80,9 +80,8 @@ static void drop_files_before(struct sd_file *sd, uint64_t round)
 static void complain(struct sd_file *sd, str path, const struct err *err)
 {
     sd->base.hub->stats.errors++;
-    log_printf(&sd->base.env->log, LOG_ERROR, LOG_WHERE,
-               "file_sd_config: cannot read targets from \"%.*s\": %.*s", STR(path),
-               STR(err_str(err)));
+    log_errorf(&sd->base.env->log, "file_sd_config: cannot read targets from \"%.*s\": %.*s",
+               STR(path), STR(err_str(err)));
 }
 
 static bool parse_file(struct target_file *f, str text, struct err *err)

@@ -60,9 +60,8 @@ static void on_response(void *owner, const struct http_response *r, const struct
     if (!r || !sd_client_check_status(item->client, r, &err) ||
         !sd_groups_parse(r->body, origin, &item->targets, &err)) {
         sd->base.hub->stats.errors++;
-        log_printf(&sd->base.env->log, LOG_ERROR, LOG_WHERE,
-                   "http_sd_config: cannot read targets from \"%.*s\": %.*s", STR(origin.value),
-                   STR(err_str(&err)));
+        log_errorf(&sd->base.env->log, "http_sd_config: cannot read targets from \"%.*s\": %.*s",
+                   STR(origin.value), STR(err_str(&err)));
     } else {
         item->is_read = true;
     }

@@ -41,11 +41,10 @@ void sd_yield_note(struct sd_yield *y, struct sd_hub *hub, str sought, size_t fo
     y->sought = sought;
     y->count = kept;
     if (has_run_dry && found == 0)
-        log_printf(log, LOG_WARN, LOG_WHERE, "discovery finds no %.*s", STR(sought));
+        log_warnf(log, "discovery finds no %.*s", STR(sought));
     else if (has_run_dry)
-        log_printf(log, LOG_WARN, LOG_WHERE,
-                   "discovery finds %.*s, but all %zu are not ready or dropped by relabeling",
-                   STR(sought), found);
+        log_warnf(log, "discovery finds %.*s, but all %zu are not ready or dropped by relabeling",
+                  STR(sought), found);
 }
 
 void sd_yield_done(struct sd_yield *y)

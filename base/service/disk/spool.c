@@ -88,8 +88,8 @@ static void count_dropped(struct spool *s, uint64_t rows, const char *why)
     if (env_mono(s->env) < s->complain_at)
         return;
     s->complain_at = env_mono(s->env) + COMPLAINT_INTERVAL;
-    log_printf(&s->env->log, LOG_ERROR, LOG_WHERE, "queue \"%.*s\" drops rows, %llu so far: %s",
-               STR(s->opt.directory), (unsigned long long)s->dropped_rows, why);
+    log_errorf(&s->env->log, "queue \"%.*s\" drops rows, %llu so far: %s", STR(s->opt.directory),
+               (unsigned long long)s->dropped_rows, why);
 }
 
 static void skip_to(struct spool *s, uint64_t row, const char *why)

@@ -23,8 +23,7 @@ static str path_of(const struct spool *s, const struct segment *g, struct buf *p
 static void warn(const struct spool *s, const struct err *err)
 {
     if (err->code != ERR_NONE)
-        log_printf(&s->env->log, LOG_WARN, LOG_WHERE, "queue \"%.*s\": %.*s", STR(s->opt.directory),
-                   STR(err_str(err)));
+        log_warnf(&s->env->log, "queue \"%.*s\": %.*s", STR(s->opt.directory), STR(err_str(err)));
 }
 
 // Logs a damaged file, and records the time. Rows lost at the end of the last file are not added to
@@ -39,16 +38,15 @@ static void note_damage(struct spool *s, const struct err *err)
 static void begin_failing(struct spool *s, str why)
 {
     if (!s->is_failing)
-        log_printf(&s->env->log, LOG_ERROR, LOG_WHERE, "queue \"%.*s\" continues in memory: %.*s",
-                   STR(s->opt.directory), STR(why));
+        log_errorf(&s->env->log, "queue \"%.*s\" continues in memory: %.*s", STR(s->opt.directory),
+                   STR(why));
     s->is_failing = true;
 }
 
 static void end_failing(struct spool *s)
 {
     if (s->is_failing)
-        log_printf(&s->env->log, LOG_INFO, LOG_WHERE, "queue \"%.*s\" is on the disk again",
-                   STR(s->opt.directory));
+        log_infof(&s->env->log, "queue \"%.*s\" is on the disk again", STR(s->opt.directory));
     s->is_failing = false;
 }
 

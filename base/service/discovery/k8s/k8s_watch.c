@@ -108,9 +108,8 @@ static void complain(struct k8s_watch *w, const struct err *err)
     w->complaint = complaint;
     w->complained_at = env_mono(w->env);
     str where = q->namespace.n ? q->namespace : S("all namespaces");
-    log_printf(&w->env->log, LOG_ERROR, LOG_WHERE, "cannot %s %s in %.*s at %.*s: %.*s",
-               w->is_listing ? "list" : "watch", K8S_RESOURCES[q->role].plural, STR(where),
-               STR(q->client->shown), STR(err_str(err)));
+    log_errorf(&w->env->log, "cannot %s %s in %.*s at %.*s: %.*s", w->is_listing ? "list" : "watch",
+               K8S_RESOURCES[q->role].plural, STR(where), STR(q->client->shown), STR(err_str(err)));
 }
 
 static dur_ns retry_after(const struct http_response *r)

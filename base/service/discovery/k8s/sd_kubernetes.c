@@ -304,7 +304,7 @@ static void targets(const struct sd *sd, size_t conf_index, struct sd_targets *o
             if (k8s_targets_add(out, c->role, o, &neighbours))
                 continue;
             sd->hub->stats.errors++;
-            log_printf(&sd->env->log, LOG_ERROR, LOG_WHERE,
+            log_errorf(&sd->env->log,
                        "%.*s: all but %zu targets are left out; narrow it down with `selectors` or "
                        "`namespaces`",
                        STR(c->base.sought), out->count);
