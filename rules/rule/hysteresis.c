@@ -17,9 +17,9 @@ struct hysteresis *hysteresis_new(const struct rule *r)
     h->first_at = TIME_UNSET;
     if (threshold_read(r->group->type, r->conf, &h->mem, &h->threshold, &err))
         return h;
-    log_printf(&r->shared->env->log, LOG_WARN, LOG_WHERE,
-               "group \"%.*s\": rule \"%.*s\": " RECOVERY_THRESHOLD_ANNOTATION " is ignored: %.*s",
-               STR(r->group->name), STR(r->conf->name), STR(err_str(&err)));
+    log_warnf(&r->shared->env->log,
+              "group \"%.*s\": rule \"%.*s\": " RECOVERY_THRESHOLD_ANNOTATION " is ignored: %.*s",
+              STR(r->group->name), STR(r->conf->name), STR(err_str(&err)));
     hysteresis_free(h);
     return NULL;
 }
@@ -122,10 +122,7 @@ static bool counts(struct alerting_rule *r, const struct alert_labels *l, bool i
         a = follow_candidate(r, l, a, &f->quota);
     else if (is_between && alert_is_resolved_everywhere(a))
         alerting_delete(r, take(&a));
-    if (!a || a->state != ALERT_FIRING || map_find(&f->kept_ids, l->id, map_eq_any, NULL))
-        return !is_between;
-    map_insert(&f->kept_ids, l->id, f);
-    return true;
+    return (a && a->state == ALERT_FIRING && map_add(&f->kept_ids, l->id, f)) || !is_between;
 }
 
 static struct series rounded(const struct series *s, const struct query_settings *settings,

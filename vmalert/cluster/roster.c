@@ -75,11 +75,10 @@ static void note_presence(struct peer *p)
     compare_files(p);
     const char *conflict = find_conflict(p);
     if (p->state != PEER_PRESENT)
-        log_printf(log, LOG_INFO, LOG_WHERE, "member %u at %.*s is there", p->report.number,
-                   STR(p->shown));
+        log_infof(log, "member %u at %.*s is there", p->report.number, STR(p->shown));
     if (conflict && conflict != p->conflict)
-        log_printf(log, LOG_WARN, LOG_WHERE, "member %u of %u at %.*s has %s", p->report.number,
-                   p->report.count, STR(p->shown), conflict);
+        log_warnf(log, "member %u of %u at %.*s has %s", p->report.number, p->report.count,
+                  STR(p->shown), conflict);
     mem_free(take(&p->error));
     p->conflict = conflict;
     p->state = PEER_PRESENT;
@@ -139,12 +138,10 @@ static void poll_peer(void *owner)
     struct peer *p = owner;
     const struct roster *r = p->roster;
     defer(buf_done) struct buf path = {0};
-    buf_put(&path, S(ROSTER_REPORT_PATH "?format=2&known=")); // 0.5.0 needs the format
-    buf_put_u64(&path, p->report.groups_sum);
-    if (!r->opt.own->is_leaving) {
-        buf_put(&path, S("&life="));
-        buf_put_u64(&path, r->opt.own->life);
-    }
+    buf_printf(&path, ROSTER_REPORT_PATH "?format=2&known=%llu", // 0.5.0 needs the format
+               (unsigned long long)p->report.groups_sum);
+    if (!r->opt.own->is_leaving)
+        buf_printf(&path, "&life=%llu", (unsigned long long)r->opt.own->life);
     const struct http_request request = {
         .url = buf_str(&path), .timeout = r->opt.timeout, .response_bytes_max = REPORT_BYTES_MAX};
     p->polled_at = env_mono(r->env);
@@ -196,8 +193,7 @@ static bool peer_add(struct roster *r, const struct roster_search *search, str u
     p->search = search;
     p->url = arena_str(&p->mem, url);
     p->shown = buf_str(&shown);
-    timer_init(&p->timer, poll_peer, p);
-    env_timer_after(r->env, &p->timer, 0);
+    env_timer_start(r->env, &p->timer, 0, poll_peer, p);
     return true;
 }
 
@@ -226,15 +222,12 @@ static void on_found(void *owner, const str *addresses, size_t count)
         struct peer *p = r->peers[i];
         if (p->search != search)
             continue;
-        p->is_lost = true;
-        for (size_t j = 0; j < count; j++)
-            p->is_lost &= !str_eq(urls[j], p->url);
+        p->is_lost = !str_is_among(p->url, urls, count);
     }
     roster_tidy(r);
     for (size_t i = 0; i < count && err.code == ERR_NONE; i++) {
         if (!peer_add(r, search, urls[i], &err))
-            log_printf(&r->env->log, LOG_ERROR, LOG_WHERE, "%.*s: the others are left out",
-                       STR(err_str(&err)));
+            log_errorf(&r->env->log, "%.*s: the others are left out", STR(err_str(&err)));
     }
     search->has_result = true;
     r->opt.on_change(r->opt.owner);
@@ -289,8 +282,7 @@ void roster_done(struct roster *r)
 {
     while (r->count)
         peer_remove(r, 0);
-    list_each_safe (node, &r->searches) {
-        struct roster_search *search = list_item(node, struct roster_search, link);
+    list_each_item_safe (struct roster_search, search, &r->searches, link) {
         sd_finder_free(search->finder);
         mem_free(search);
     }

@@ -119,19 +119,19 @@ static void read_note(struct replay_job *job)
     if (!replay_note_read(env, job->directory, &old))
         return;
     if (old.task != job->note.task) {
-        log_printf(&env->log, LOG_WARN, LOG_WHERE,
-                   "the replay that was interrupted had other rules or flags: this one begins at "
-                   "its start");
+        log_warnf(&env->log,
+                  "the replay that was interrupted had other rules or flags: this one begins at "
+                  "its start");
         return;
     }
     job->note = old;
     job->options.to.t = old.to;
     job->options.start = job->reached = old.place;
-    log_printf(&env->log, LOG_INFO, LOG_WHERE,
-               "replay continues where it was interrupted: %llu of %zu groups and %llu rules of "
-               "the next are done",
-               (unsigned long long)old.place.group, job->app->config.first_files->group_count,
-               (unsigned long long)old.place.rule);
+    log_infof(&env->log,
+              "replay continues where it was interrupted: %llu of %zu groups and %llu rules of "
+              "the next are done",
+              (unsigned long long)old.place.group, job->app->config.first_files->group_count,
+              (unsigned long long)old.place.rule);
 }
 
 static void reach(struct replay_job *job)
@@ -186,7 +186,7 @@ static void on_drained(void *owner)
                 (unsigned long long)dropped,
                 (unsigned long long)job->samples * job->app->write.count);
     } else {
-        log_printf(&job->app->env->log, LOG_INFO, LOG_WHERE, "replay succeed!");
+        log_infof(&job->app->env->log, "replay succeed!");
     }
     job->on_done(job->owner, &job->err);
 }
@@ -207,7 +207,7 @@ static void on_replayed(void *owner, const struct err *err)
     if (err->code != ERR_NONE) {
         err_wrap(&job->err, "replay failed");
     } else {
-        log_printf(&env->log, LOG_INFO, LOG_WHERE,
+        log_infof(&env->log,
                    "replay evaluation finished, generated %llu samples",
                    (unsigned long long)job->samples);
         if (job->directory.n)
@@ -246,8 +246,7 @@ bool vmalert_replay(struct vmalert *v, void (*print_text)(void *owner, str text)
     job->directory = o->remote_write_tmp_data_path;
     if (job->directory.n) {
         read_note(job);
-        timer_init(&job->check_timer, on_check_timer, job);
-        env_timer_after(v->env, &job->check_timer, CHECK_INTERVAL);
+        env_timer_start(v->env, &job->check_timer, CHECK_INTERVAL, on_check_timer, job);
     }
     job->replay = replay_start(&v->shared, v->config.first_files, &job->options, on_replayed, job);
     return true;

@@ -51,8 +51,7 @@ static void *run_writer(UNUSED void *argument)
         pthread_mutex_lock(&queue.lock);
         while (queue.lines.n == 0)
             pthread_cond_wait(&queue.has_lines, &queue.lock);
-        queue.writing = queue.lines;
-        queue.lines = (struct buf){0};
+        queue.writing = take(&queue.lines);
         pthread_mutex_unlock(&queue.lock);
         write_lines(buf_str(&queue.writing));
         buf_done(&queue.writing);
@@ -97,9 +96,8 @@ void log_queue_report(const struct log *log)
     if (count == 0 || queue.unwritten > 0)
         return;
     queue.dropped_and_logged += count;
-    log_printf(log, LOG_WARN, LOG_WHERE,
-               "%llu log lines were dropped, because their reader was too slow",
-               (unsigned long long)count);
+    log_warnf(log, "%llu log lines were dropped, because their reader was too slow",
+              (unsigned long long)count);
 }
 
 static void collect_dropped(void *counter)

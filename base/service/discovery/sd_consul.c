@@ -133,7 +133,7 @@ static str path_of(struct consul_poll *p, struct arena *mem)
     dur_ns wait = item->owner->base.opt.wait;
     if (!item->datacenter)
         return S("/v1/agent/self");
-    struct buf path = {0};
+    struct buf path = {.mem = mem};
     if (is_names(p))
         buf_put(&path, S("/v1/catalog/services?dc="));
     else
@@ -144,9 +144,7 @@ static str path_of(struct consul_poll *p, struct arena *mem)
         wait = WAIT_DEFAULT;
     buf_printf(&path, "&index=%lld&wait=%llds", (long long)p->index,
                (long long)(wait / DUR_SECONDS(1)));
-    str s = arena_str(mem, buf_str(&path));
-    buf_done(&path);
-    return s;
+    return buf_str(&path);
 }
 
 static void log_failure(struct consul_poll *p, const struct err *err)
@@ -156,14 +154,12 @@ static void log_failure(struct consul_poll *p, const struct err *err)
     str shown = item->conf->client.shown;
     item->owner->base.hub->stats.errors++;
     if (!item->datacenter)
-        log_printf(log, LOG_ERROR, LOG_WHERE, "cannot obtain consul datacenter: %.*s",
-                   STR(err_str(err)));
+        log_errorf(log, "cannot obtain consul datacenter: %.*s", STR(err_str(err)));
     else if (is_names(p))
-        log_printf(log, LOG_ERROR, LOG_WHERE,
-                   "cannot obtain Consul serviceNames from \"%.*s\": %.*s", STR(shown),
+        log_errorf(log, "cannot obtain Consul serviceNames from \"%.*s\": %.*s", STR(shown),
                    STR(err_str(err)));
     else
-        log_printf(log, LOG_ERROR, LOG_WHERE,
+        log_errorf(log,
                    "cannot obtain Consul serviceNodes for serviceName=\"%s\" from \"%.*s\": %.*s",
                    service_of(p)->name, STR(shown), STR(err_str(err)));
 }
@@ -175,7 +171,7 @@ static int64_t next_index(const struct consul_poll *p, const struct http_respons
     int64_t index;
     str value = http_header_find(r->headers, r->header_count, S("X-Consul-Index"));
     if (!str_to_i64(value, &index)) {
-        log_printf(&p->item->owner->base.env->log, LOG_ERROR, LOG_WHERE,
+        log_errorf(&p->item->owner->base.env->log,
                    "cannot find X-Consul-Index header in response from \"%.*s\"",
                    STR(p->item->conf->client.shown));
         return p->index;
@@ -185,12 +181,11 @@ static int64_t next_index(const struct consul_poll *p, const struct http_respons
 
 static bool read_datacenter(struct consul_item *item, str body, struct err *err)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     const json *agent = json_parse(body, false, &mem, err);
     const json *config = json_get_nocase(agent, S("Config"));
     if (agent)
         item->datacenter = mem_dup(json_str(json_get_nocase(config, S("Datacenter"))));
-    arena_done(&mem);
     return agent || err_wrap(err, "cannot unmarshal agent info");
 }
 
@@ -205,13 +200,12 @@ static bool is_filtered_by_acls(const struct http_response *r)
 
 static bool read_names(struct consul_item *item, const struct http_response *r, struct err *err)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct str_list names;
     bool ok = consul_names_parse(r->body, item->conf, &mem, &names, err);
     // A filtered catalog is usual, and no error. The polls for the nodes show what is really gone.
     if (ok && (names.count || !is_filtered_by_acls(r)))
         update_services(item, &names);
-    arena_done(&mem);
     return ok;
 }
 
@@ -292,7 +286,7 @@ static void poll_start(void *owner)
     struct consul_poll *p = owner;
     struct sd_consul *sd = p->item->owner;
     const struct consul_sd_conf *c = p->item->conf;
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     str path = path_of(p, &mem);
     struct http_request request = {
         .url = arena_printf(&mem, "%.*s%.*s", STR(c->client.url), STR(path)),
@@ -305,7 +299,6 @@ static void poll_start(void *owner)
     p->started = env_mono(sd->base.env);
     sd->base.hub->stats.requests++;
     p->call = env_http(sd->base.env, &request, on_response, p);
-    arena_done(&mem);
 }
 
 // ---- the sd_kind interface ----------------------------------------------------------------------
@@ -325,8 +318,8 @@ static void start(struct sd *base)
         if (c->datacenter.n)
             item->datacenter = mem_dup(c->datacenter);
         poll_init(&item->names, item);
-        log_printf(&base->env->log, LOG_INFO, LOG_WHERE,
-                   "started Consul service watcher for \"%.*s\"", STR(c->client.shown));
+        log_infof(&base->env->log, "started Consul service watcher for \"%.*s\"",
+                  STR(c->client.shown));
         poll_start(&item->names);
     }
 }
@@ -341,8 +334,8 @@ static void stop(struct sd *base)
             service_free(item->services.items[j]);
         vec_done(&item->services);
         mem_free(item->datacenter);
-        log_printf(&sd->base.env->log, LOG_INFO, LOG_WHERE,
-                   "stopped Consul service watcher for \"%.*s\"", STR(item->conf->client.shown));
+        log_infof(&sd->base.env->log, "stopped Consul service watcher for \"%.*s\"",
+                  STR(item->conf->client.shown));
     }
 }
 
