@@ -11,8 +11,6 @@
 #include "base/env/files.h"
 #include "base/text/unicode.h"
 
-#define OMIT .is_omitted_when_empty = true
-
 // The lists that both the main file and an included one may have.
 #define RULES(struct_, member)                                                                     \
     YAML_FIELD(struct_, member, "inhibit_rules", YAML_T_LIST, .sub = &CONFIG_RULE_YAML,            \
@@ -30,8 +28,8 @@
 // ---- included files ----------------------------------------------------------------------------
 
 static const struct yaml_field PART_FIELDS[] = {
-    YAML_FIELD(struct config_part, routes, "routes", YAML_T_PTR_LIST, .sub = &CONFIG_ROUTE_YAML,
-               .go_type = "[]*config.Route"),
+    FIELD(config_part, routes, YAML_T_PTR_LIST, .sub = &CONFIG_ROUTE_YAML,
+          .go_type = "[]*config.Route"),
     RULES(struct config_part, rules),
     RECEIVERS(struct config_part, receivers),
     MUTE_INTERVALS(struct config_part, mute_intervals),
@@ -44,11 +42,8 @@ static bool check_part(struct yaml_binder *b, const struct yaml_node *node, UNUS
     return check_route_items(b, node);
 }
 
-const struct yaml_struct CONFIG_PART_YAML = {.type_name = "config.IncludedFile",
-                                             .bytes = sizeof(struct config_part),
-                                             .fields = PART_FIELDS,
-                                             .check = check_part,
-                                             .survives_errors = true};
+const struct yaml_struct CONFIG_PART_YAML = TABLE(config_part, "config.IncludedFile", PART_FIELDS,
+                                                  .check = check_part, .survives_errors = true);
 
 // Appends the list that each part has at `offset`.
 static void append_parts(struct config_loader *l, size_t offset, size_t item_bytes,
@@ -84,14 +79,14 @@ static void merge_parts(struct config_loader *l)
 // ---- the main file -----------------------------------------------------------------------------
 
 static const struct yaml_field CONFIG_FIELDS[] = {
-    YAML_FIELD(struct config, global, "global", YAML_T_PTR, .sub = &CONFIG_GLOBAL_YAML, OMIT),
+    FIELD(config, global, YAML_T_PTR, .sub = &CONFIG_GLOBAL_YAML, OMIT),
     YAML_FIELD(struct config, written_route, "route", YAML_T_PTR, .sub = &CONFIG_ROUTE_YAML, OMIT),
     RULES(struct config, written_rules),
     RECEIVERS(struct config, receiver_list),
-    YAML_FIELD(struct config, templates, "templates", YAML_T_STRS),
+    FIELD(config, templates, YAML_T_STRS),
     MUTE_INTERVALS(struct config, mute_interval_list),
     INTERVALS(struct config, interval_list),
-    YAML_FIELD(struct config, tracing, "tracing", YAML_T_PTR, .sub = &CONFIG_TRACING_YAML, OMIT),
+    FIELD(config, tracing, YAML_T_PTR, .sub = &CONFIG_TRACING_YAML, OMIT),
     YAML_FIELD(struct config, recorder, "event_recorder", YAML_T_PTR, .sub = &CONFIG_RECORDER_YAML,
                OMIT),
     // The printed configuration has the content of the included files instead.
@@ -120,11 +115,8 @@ static bool check_config(struct yaml_binder *b, const struct yaml_node *node, vo
     return !c->sources.is_complete || (config_receivers_check(b, c) && config_routes_check(b, c));
 }
 
-const struct yaml_struct CONFIG_YAML = {.type_name = "config.plain",
-                                        .bytes = sizeof(struct config),
-                                        .fields = CONFIG_FIELDS,
-                                        .check = check_config,
-                                        .survives_errors = true};
+const struct yaml_struct CONFIG_YAML =
+    TABLE(config, "config.plain", CONFIG_FIELDS, .check = check_config, .survives_errors = true);
 
 // ---- shared by the files of the loader ---------------------------------------------------------
 
@@ -239,7 +231,7 @@ static void join_dir(struct config *c)
     for (size_t i = 0; i < c->templates.count; i++)
         c->templates.items[i] = path_join(dir, c->templates.items[i], &c->mem);
     http_conf_join_dir(c->global->http, dir, &c->mem);
-    config_receivers_join_dir(c, dir);
+    config_receivers_join_dir(c);
     config_outputs_join_dir(c, dir);
 }
 

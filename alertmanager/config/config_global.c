@@ -64,33 +64,29 @@ bool opt_bool_is_unset(const void *from)
 
 // ---- the table, in the order of printing -------------------------------------------------------
 
-#define OMIT .is_omitted_when_empty = true
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct config_global, member, #member, type, __VA_ARGS__, OMIT)
-#define TEXT(member)       YAML_FIELD(struct config_global, member, #member, YAML_T_STR, OMIT)
-#define SECRET(member)     YAML_FIELD(struct config_global, member, #member, YAML_T_SECRET, OMIT)
-#define URL(member)        FIELD(member, YAML_T_CUSTOM, YAML_URL)
-#define SECRET_URL(member) FIELD(member, YAML_T_CUSTOM, YAML_SECRET_URL)
+#define TEXT(member)       OPTIONAL_TEXT(config_global, member)
+#define SECRET(member)     FIELD(config_global, member, YAML_T_SECRET, OMIT)
+#define URL(member)        FIELD(config_global, member, YAML_T_CUSTOM, YAML_URL, OMIT)
+#define SECRET_URL(member) FIELD(config_global, member, YAML_T_CUSTOM, YAML_SECRET_URL, OMIT)
 
 static const struct yaml_field GLOBAL_FIELDS[] = {
-    YAML_FIELD(struct config_global, resolve_timeout, "resolve_timeout", YAML_T_CUSTOM,
-               YAML_DUR_PROMETHEUS),
+    FIELD(config_global, resolve_timeout, YAML_T_CUSTOM, YAML_DUR_PROMETHEUS),
     YAML_FIELD(struct config_global, http, "http_config", YAML_T_PTR, .sub = &HTTP_CONF_YAML, OMIT),
     URL(jira_api_url),
     TEXT(smtp_from),
     TEXT(smtp_hello),
-    FIELD(smtp_smarthost, YAML_T_CUSTOM, YAML_HOST_PORT),
+    FIELD(config_global, smtp_smarthost, YAML_T_CUSTOM, YAML_HOST_PORT, OMIT),
     TEXT(smtp_auth_username),
     SECRET(smtp_auth_password),
     TEXT(smtp_auth_password_file),
     SECRET(smtp_auth_secret),
     TEXT(smtp_auth_secret_file),
     TEXT(smtp_auth_identity),
-    FIELD(smtp_auth_oauth2, YAML_T_PTR, .sub = &OAUTH2_CONF_YAML),
-    YAML_FIELD(struct config_global, smtp_require_tls, "smtp_require_tls", YAML_T_BOOL),
+    FIELD(config_global, smtp_auth_oauth2, YAML_T_PTR, .sub = &OAUTH2_CONF_YAML, OMIT),
+    FIELD(config_global, smtp_require_tls, YAML_T_BOOL),
     YAML_FIELD(struct config_global, smtp_tls, "smtp_tls_config", YAML_T_STRUCT,
                .sub = &TLS_CONF_YAML),
-    FIELD(smtp_force_implicit_tls, YAML_T_CUSTOM, YAML_OPT_BOOL),
+    FIELD(config_global, smtp_force_implicit_tls, YAML_T_CUSTOM, YAML_OPT_BOOL, OMIT),
     SECRET_URL(slack_api_url),
     TEXT(slack_api_url_file),
     SECRET(slack_app_token),
@@ -154,10 +150,8 @@ struct config_global *config_global_default(struct arena *mem)
     return g;
 }
 
-const struct yaml_struct CONFIG_GLOBAL_YAML = {.type_name = "config.plain",
-                                               .bytes = sizeof(struct config_global),
-                                               .fields = GLOBAL_FIELDS,
-                                               .set_defaults = global_defaults};
+const struct yaml_struct CONFIG_GLOBAL_YAML =
+    TABLE(config_global, "config.plain", GLOBAL_FIELDS, .set_defaults = global_defaults);
 
 // ---- mutually exclusive settings ----------------------------------------------------------------
 

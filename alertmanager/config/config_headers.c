@@ -2,27 +2,28 @@
 // Headers in http_config: http_headers, proxy_connect_header.
 #include "alertmanager/config/config_internal.h"
 
-#define OMIT .is_omitted_when_empty = true
+// Both kinds of header begin with their name, so str_cmp_items sorts them.
 
 // ---- proxy_connect_header ----------------------------------------------------------------------
 
-static int compare_proxy_headers(const void *a, const void *b)
-{
-    return str_cmp(((const struct proxy_header *)a)->name, ((const struct proxy_header *)b)->name);
-}
-
-static bool bind_str_list(struct yaml_binder *b, const struct yaml_node *node, struct str_list *to)
+bool bind_str_list(struct yaml_binder *b, const struct yaml_node *node, const char *list_type,
+                   const char *item_type, struct str_list *to)
 {
     if (node->kind == YAML_NULL)
         return true;
     if (node->kind != YAML_SEQUENCE)
-        return yaml_problem_type(b, node, "[]config.Secret");
+        return yaml_problem_type(b, node, list_type);
     to->items = arena_array(b->mem, str, node->count);
     to->count = node->count;
     yaml_each (i, node)
         if (!yaml_to_str(node->items[i], &to->items[i]))
-            yaml_problem_type(b, node->items[i], "config.plain");
+            yaml_problem_type(b, node->items[i], item_type);
     return true;
+}
+
+static bool bind_secrets(struct yaml_binder *b, const struct yaml_node *node, void *to)
+{
+    return bind_str_list(b, node, "[]config.Secret", "config.plain", to);
 }
 
 bool bind_proxy_headers(struct yaml_binder *b, const struct yaml_node *node, void *to)
@@ -39,14 +40,15 @@ bool bind_proxy_headers(struct yaml_binder *b, const struct yaml_node *node, voi
         if (m->is_repeated)
             yaml_problem(b, m->value, "key %.*s already set in map",
                          STR(quoted(b->mem, m->key->text)));
-        bind_str_list(b, m->value, &headers->items[i].values);
+        bind_secrets(b, m->value, &headers->items[i].values);
     }
-    qsort(headers->items, headers->count, sizeof(*headers->items), compare_proxy_headers);
+    qsort(headers->items, headers->count, sizeof(*headers->items), str_cmp_items);
     return true;
 }
 
-static void put_secrets(struct yaml_printer *p, const struct str_list *list)
+static void print_secrets(struct yaml_printer *p, const void *from)
 {
+    const struct str_list *list = from;
     yaml_put_seq_begin(p);
     for (size_t i = 0; i < list->count; i++)
         yaml_put_secret(p, list->items[i]);
@@ -69,22 +71,12 @@ void print_proxy_headers(struct yaml_printer *p, const void *from)
     yaml_put_map_begin(p);
     for (size_t i = 0; i < headers->count; i++) {
         put_name(p, headers->items[i].name);
-        put_secrets(p, &headers->items[i].values);
+        print_secrets(p, &headers->items[i].values);
     }
     yaml_put_map_end(p);
 }
 
 // ---- http_headers ------------------------------------------------------------------------------
-
-static void print_secrets(struct yaml_printer *p, const void *from)
-{
-    put_secrets(p, from);
-}
-
-static bool bind_secrets(struct yaml_binder *b, const struct yaml_node *node, void *to)
-{
-    return bind_str_list(b, node, to);
-}
 
 static bool is_empty_list(const void *from)
 {
@@ -92,48 +84,19 @@ static bool is_empty_list(const void *from)
 }
 
 static const struct yaml_field HEADER_FIELDS[] = {
-    YAML_FIELD(struct header_conf, values, "values", YAML_T_STRS, OMIT),
-    YAML_FIELD(struct header_conf, secrets, "secrets", YAML_T_CUSTOM, .bind = bind_secrets,
-               .print = print_secrets, .is_empty = is_empty_list, OMIT),
-    YAML_FIELD(struct header_conf, files, "files", YAML_T_STRS, OMIT),
+    FIELD(header_conf, values, YAML_T_STRS, OMIT),
+    FIELD(header_conf, secrets, YAML_T_CUSTOM, .bind = bind_secrets, .print = print_secrets,
+          .is_empty = is_empty_list, OMIT),
+    FIELD(header_conf, files, YAML_T_STRS, OMIT),
     {0},
 };
-static const struct yaml_struct HEADER_YAML = {
-    .type_name = "config.Header", .bytes = sizeof(struct header_conf), .fields = HEADER_FIELDS};
+static const struct yaml_struct HEADER_YAML = TABLE(header_conf, "config.Header", HEADER_FIELDS);
 
-static int compare_headers(const void *a, const void *b)
-{
-    return str_cmp(((const struct header_conf *)a)->name, ((const struct header_conf *)b)->name);
-}
-
-static bool is_reserved(str canonical)
-{
-    static const char *const reserved[] = {
-        "Authorization",
-        "Host",
-        "Content-Encoding",
-        "Content-Length",
-        "Content-Type",
-        "User-Agent",
-        "Connection",
-        "Keep-Alive",
-        "Proxy-Authenticate",
-        "Proxy-Authorization",
-        "Www-Authenticate",
-        "Accept-Encoding",
-        "X-Prometheus-Remote-Write-Version",
-        "X-Prometheus-Remote-Read-Version",
-        "X-Prometheus-Scrape-Timeout-Seconds",
-        "X-Amz-Date",
-        "X-Amz-Security-Token",
-        "X-Amz-Content-Sha256",
-    };
-    for (size_t i = 0; i < ARRAY_LEN(reserved); i++) {
-        if (str_eq(canonical, str_c(reserved[i])))
-            return true;
-    }
-    return false;
-}
+#define RESERVED_HEADERS                                                                           \
+    "Authorization Host Content-Encoding Content-Length Content-Type User-Agent Connection "       \
+    "Keep-Alive Proxy-Authenticate Proxy-Authorization Www-Authenticate Accept-Encoding "          \
+    "X-Prometheus-Remote-Write-Version X-Prometheus-Remote-Read-Version "                          \
+    "X-Prometheus-Scrape-Timeout-Seconds X-Amz-Date X-Amz-Security-Token X-Amz-Content-Sha256"
 
 bool bind_headers(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
@@ -153,7 +116,7 @@ bool bind_headers(struct yaml_binder *b, const struct yaml_node *node, void *to)
         yaml_bind_struct(b, m->value, &HEADER_YAML, h);
         h->name = name;
     }
-    qsort(headers->items, headers->count, sizeof(*headers->items), compare_headers);
+    qsort(headers->items, headers->count, sizeof(*headers->items), str_cmp_items);
     return true;
 }
 
@@ -184,7 +147,7 @@ bool check_headers(struct yaml_binder *b, const struct headers_conf *headers)
 {
     for (size_t i = 0; i < headers->count; i++) {
         str name = httpconf_canonical_name(headers->items[i].name, b->mem);
-        if (is_reserved(name))
+        if (str_is_one_of(name, RESERVED_HEADERS))
             return yaml_fail(b, "setting header %.*s is not allowed", STR(quoted(b->mem, name)));
     }
     return true;

@@ -3,8 +3,6 @@
 #include "alertmanager/config/config_internal.h"
 #include "base/core/path.h"
 
-#define OMIT .is_omitted_when_empty = true
-
 static size_t count_given(const str *items, size_t count)
 {
     size_t given = 0;
@@ -30,41 +28,38 @@ void tls_conf_join_dir(struct tlsconf *t, str dir, struct arena *mem)
 // ---- authentication ----------------------------------------------------------------------------
 
 static const struct yaml_field BASIC_AUTH_FIELDS[] = {
-    YAML_FIELD(struct basic_auth_conf, username, "username", YAML_T_STR, OMIT),
-    YAML_FIELD(struct basic_auth_conf, username_file, "username_file", YAML_T_STR, OMIT),
-    YAML_FIELD(struct basic_auth_conf, username_ref, "username_ref", YAML_T_STR, OMIT),
-    YAML_FIELD(struct basic_auth_conf, password, "password", YAML_T_SECRET, OMIT),
-    YAML_FIELD(struct basic_auth_conf, password_file, "password_file", YAML_T_STR, OMIT),
-    YAML_FIELD(struct basic_auth_conf, password_ref, "password_ref", YAML_T_STR, OMIT),
+    OPTIONAL_TEXT(basic_auth_conf, username),
+    OPTIONAL_TEXT(basic_auth_conf, username_file),
+    OPTIONAL_TEXT(basic_auth_conf, username_ref),
+    FIELD(basic_auth_conf, password, YAML_T_SECRET, OMIT),
+    OPTIONAL_TEXT(basic_auth_conf, password_file),
+    OPTIONAL_TEXT(basic_auth_conf, password_ref),
     {0},
 };
-static const struct yaml_struct BASIC_AUTH_YAML = {.type_name = "config.plain",
-                                                   .bytes = sizeof(struct basic_auth_conf),
-                                                   .fields = BASIC_AUTH_FIELDS};
+static const struct yaml_struct BASIC_AUTH_YAML =
+    TABLE(basic_auth_conf, "config.plain", BASIC_AUTH_FIELDS);
 
 static const struct yaml_field AUTHORIZATION_FIELDS[] = {
-    YAML_FIELD(struct authorization_conf, type, "type", YAML_T_STR, OMIT),
-    YAML_FIELD(struct authorization_conf, credentials, "credentials", YAML_T_SECRET, OMIT),
-    YAML_FIELD(struct authorization_conf, credentials_file, "credentials_file", YAML_T_STR, OMIT),
-    YAML_FIELD(struct authorization_conf, credentials_ref, "credentials_ref", YAML_T_STR, OMIT),
+    OPTIONAL_TEXT(authorization_conf, type),
+    FIELD(authorization_conf, credentials, YAML_T_SECRET, OMIT),
+    OPTIONAL_TEXT(authorization_conf, credentials_file),
+    OPTIONAL_TEXT(authorization_conf, credentials_ref),
     {0},
 };
-static const struct yaml_struct AUTHORIZATION_YAML = {.type_name = "config.Authorization",
-                                                      .bytes = sizeof(struct authorization_conf),
-                                                      .fields = AUTHORIZATION_FIELDS};
+static const struct yaml_struct AUTHORIZATION_YAML =
+    TABLE(authorization_conf, "config.Authorization", AUTHORIZATION_FIELDS);
 
 // ---- proxy -------------------------------------------------------------------------------------
 
 static const struct yaml_field PROXY_FIELDS[] = {
     YAML_FIELD(struct proxy_conf, url, "proxy_url", YAML_T_CUSTOM, YAML_URL_ANY_SCHEME, OMIT),
-    YAML_FIELD(struct proxy_conf, no_proxy, "no_proxy", YAML_T_STR, OMIT),
+    OPTIONAL_TEXT(proxy_conf, no_proxy),
     YAML_FIELD(struct proxy_conf, from_environment, "proxy_from_environment", YAML_T_BOOL, OMIT),
     YAML_FIELD(struct proxy_conf, connect_header, "proxy_connect_header", YAML_T_CUSTOM,
                YAML_PROXY_HEADERS, OMIT),
     {0},
 };
-static const struct yaml_struct PROXY_YAML = {
-    .type_name = "config.plain", .bytes = sizeof(struct proxy_conf), .fields = PROXY_FIELDS};
+static const struct yaml_struct PROXY_YAML = TABLE(proxy_conf, "config.plain", PROXY_FIELDS);
 
 static bool check_proxy(struct yaml_binder *b, const struct proxy_conf *p)
 {
@@ -87,28 +82,22 @@ static bool check_proxy(struct yaml_binder *b, const struct proxy_conf *p)
 #define GRANT_JWT S("urn:ietf:params:oauth:grant-type:jwt-bearer")
 
 static const struct yaml_field OAUTH2_FIELDS[] = {
-    YAML_FIELD(struct oauth2_conf, client_id, "client_id", YAML_T_STR),
-    YAML_FIELD(struct oauth2_conf, client_secret, "client_secret", YAML_T_SECRET, OMIT),
-    YAML_FIELD(struct oauth2_conf, client_secret_file, "client_secret_file", YAML_T_STR, OMIT),
-    YAML_FIELD(struct oauth2_conf, client_secret_ref, "client_secret_ref", YAML_T_STR, OMIT),
-    YAML_FIELD(struct oauth2_conf, client_certificate_key_id, "client_certificate_key_id",
-               YAML_T_STR, OMIT),
-    YAML_FIELD(struct oauth2_conf, client_certificate_key, "client_certificate_key", YAML_T_SECRET,
-               OMIT),
-    YAML_FIELD(struct oauth2_conf, client_certificate_key_file, "client_certificate_key_file",
-               YAML_T_STR, OMIT),
-    YAML_FIELD(struct oauth2_conf, client_certificate_key_ref, "client_certificate_key_ref",
-               YAML_T_STR, OMIT),
-    YAML_FIELD(struct oauth2_conf, grant_type, "grant_type", YAML_T_STR, OMIT),
-    YAML_FIELD(struct oauth2_conf, signature_algorithm, "signature_algorithm", YAML_T_STR, OMIT),
-    YAML_FIELD(struct oauth2_conf, iss, "iss", YAML_T_STR, OMIT),
-    YAML_FIELD(struct oauth2_conf, audience, "audience", YAML_T_STR, OMIT),
-    YAML_FIELD(struct oauth2_conf, claims, "claims", YAML_T_NODE,
-               .go_type = "map[string]interface {}", OMIT),
-    YAML_FIELD(struct oauth2_conf, scopes, "scopes", YAML_T_STRS, OMIT),
-    YAML_FIELD(struct oauth2_conf, token_url, "token_url", YAML_T_STR,
-               .print = yaml_print_url_text),
-    YAML_FIELD(struct oauth2_conf, endpoint_params, "endpoint_params", YAML_T_STR_MAP, OMIT),
+    FIELD(oauth2_conf, client_id, YAML_T_STR),
+    FIELD(oauth2_conf, client_secret, YAML_T_SECRET, OMIT),
+    OPTIONAL_TEXT(oauth2_conf, client_secret_file),
+    OPTIONAL_TEXT(oauth2_conf, client_secret_ref),
+    OPTIONAL_TEXT(oauth2_conf, client_certificate_key_id),
+    FIELD(oauth2_conf, client_certificate_key, YAML_T_SECRET, OMIT),
+    OPTIONAL_TEXT(oauth2_conf, client_certificate_key_file),
+    OPTIONAL_TEXT(oauth2_conf, client_certificate_key_ref),
+    OPTIONAL_TEXT(oauth2_conf, grant_type),
+    OPTIONAL_TEXT(oauth2_conf, signature_algorithm),
+    OPTIONAL_TEXT(oauth2_conf, iss),
+    OPTIONAL_TEXT(oauth2_conf, audience),
+    FIELD(oauth2_conf, claims, YAML_T_NODE, .go_type = "map[string]interface {}", OMIT),
+    FIELD(oauth2_conf, scopes, YAML_T_STRS, OMIT),
+    FIELD(oauth2_conf, token_url, YAML_T_STR, .print = yaml_print_url_text),
+    FIELD(oauth2_conf, endpoint_params, YAML_T_STR_MAP, OMIT),
     YAML_FIELD(struct oauth2_conf, tls, "tls_config", YAML_T_STRUCT, .sub = &TLS_CONF_YAML, OMIT),
     YAML_FIELD(struct oauth2_conf, proxy, "", YAML_T_STRUCT, .sub = &PROXY_YAML, .is_inline = true),
     {0},
@@ -119,15 +108,8 @@ static bool check_oauth2_proxy(struct yaml_binder *b, UNUSED const struct yaml_n
     return check_proxy(b, &((const struct oauth2_conf *)to)->proxy);
 }
 
-const struct yaml_struct OAUTH2_CONF_YAML = {.type_name = "config.plain",
-                                             .bytes = sizeof(struct oauth2_conf),
-                                             .fields = OAUTH2_FIELDS,
-                                             .check = check_oauth2_proxy};
-
-static bool is_signature_algorithm(str s)
-{
-    return s.n == 0 || str_eq(s, S("RS256")) || str_eq(s, S("RS384")) || str_eq(s, S("RS512"));
-}
+const struct yaml_struct OAUTH2_CONF_YAML =
+    TABLE(oauth2_conf, "config.plain", OAUTH2_FIELDS, .check = check_oauth2_proxy);
 
 bool oauth2_conf_check(struct yaml_binder *b, const struct oauth2_conf *o)
 {
@@ -148,7 +130,7 @@ bool oauth2_conf_check(struct yaml_binder *b, const struct oauth2_conf *o)
                             "client_certificate_key_file & client_certificate_key_ref must be "
                             "configured using "
                             "grant-type=urn:ietf:params:oauth:grant-type:jwt-bearer");
-    if (!is_signature_algorithm(o->signature_algorithm))
+    if (o->signature_algorithm.n && !str_is_one_of(o->signature_algorithm, "RS256 RS384 RS512"))
         return yaml_fail(b, "valid signature algorithms are RS256, RS384 and RS512");
     return check_proxy(b, &o->proxy);
 }
@@ -236,25 +218,20 @@ static bool check_http(struct yaml_binder *b, UNUSED const struct yaml_node *nod
 }
 
 static const struct yaml_field HTTP_FIELDS[] = {
-    YAML_FIELD(struct http_conf, basic_auth, "basic_auth", YAML_T_PTR, .sub = &BASIC_AUTH_YAML,
-               OMIT),
-    YAML_FIELD(struct http_conf, authorization, "authorization", YAML_T_PTR,
-               .sub = &AUTHORIZATION_YAML, OMIT),
-    YAML_FIELD(struct http_conf, oauth2, "oauth2", YAML_T_PTR, .sub = &OAUTH2_CONF_YAML, OMIT),
-    YAML_FIELD(struct http_conf, bearer_token, "bearer_token", YAML_T_SECRET, OMIT),
-    YAML_FIELD(struct http_conf, bearer_token_file, "bearer_token_file", YAML_T_STR, OMIT),
+    FIELD(http_conf, basic_auth, YAML_T_PTR, .sub = &BASIC_AUTH_YAML, OMIT),
+    FIELD(http_conf, authorization, YAML_T_PTR, .sub = &AUTHORIZATION_YAML, OMIT),
+    FIELD(http_conf, oauth2, YAML_T_PTR, .sub = &OAUTH2_CONF_YAML, OMIT),
+    FIELD(http_conf, bearer_token, YAML_T_SECRET, OMIT),
+    OPTIONAL_TEXT(http_conf, bearer_token_file),
     YAML_FIELD(struct http_conf, tls, "tls_config", YAML_T_STRUCT, .sub = &TLS_CONF_YAML, OMIT),
-    YAML_FIELD(struct http_conf, follow_redirects, "follow_redirects", YAML_T_BOOL),
-    YAML_FIELD(struct http_conf, enable_http2, "enable_http2", YAML_T_BOOL),
+    FIELD(http_conf, follow_redirects, YAML_T_BOOL),
+    FIELD(http_conf, enable_http2, YAML_T_BOOL),
     YAML_FIELD(struct http_conf, proxy, "", YAML_T_STRUCT, .sub = &PROXY_YAML, .is_inline = true),
     YAML_FIELD(struct http_conf, headers, "http_headers", YAML_T_CUSTOM, YAML_HEADERS, OMIT),
     {0},
 };
-const struct yaml_struct HTTP_CONF_YAML = {.type_name = "config.plain",
-                                           .bytes = sizeof(struct http_conf),
-                                           .fields = HTTP_FIELDS,
-                                           .set_defaults = http_defaults,
-                                           .check = check_http};
+const struct yaml_struct HTTP_CONF_YAML = TABLE(http_conf, "config.plain", HTTP_FIELDS,
+                                                .set_defaults = http_defaults, .check = check_http);
 
 void http_conf_join_dir(struct http_conf *c, str dir, struct arena *mem)
 {

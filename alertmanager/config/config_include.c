@@ -15,12 +15,11 @@ struct config_include {
 };
 
 static const struct yaml_field FIELDS[] = {
-    YAML_FIELD(struct config_include, path, "path", YAML_T_STR),
-    YAML_FIELD(struct config_include, matchers, "matchers", YAML_T_CUSTOM, YAML_MATCHERS),
+    FIELD(config_include, path, YAML_T_STR),
+    FIELD(config_include, matchers, YAML_T_CUSTOM, YAML_MATCHERS),
     {0},
 };
-static const struct yaml_struct INCLUDE_YAML = {
-    .type_name = "config.Include", .bytes = sizeof(struct config_include), .fields = FIELDS};
+static const struct yaml_struct INCLUDE_YAML = TABLE(config_include, "config.Include", FIELDS);
 
 bool bind_includes(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {

@@ -2,6 +2,7 @@
 // config_internal.h: shared by the files that load a configuration.
 #pragma once
 #include "alertmanager/config/config.h"
+#include "alertmanager/config/tables.h"
 #include "base/text/yaml/yaml_print.h"
 
 struct owned_matchers {
@@ -57,6 +58,9 @@ str quoted(struct arena *mem, str s);
 uint64_t config_name_hash(str name); // for receivers_by_name and intervals_by_name
 
 // Fails with "at most one of <names> must be configured" if both strings are non-empty.
+// Binds a list of strings. Errors name the two Go types.
+bool bind_str_list(struct yaml_binder *b, const struct yaml_node *node, const char *list_type,
+                   const char *item_type, struct str_list *to);
 bool check_at_most_one(struct yaml_binder *b, str one, str other, const char *names);
 
 // Resolves the file paths in `t` against `dir`. NULL is fine.
@@ -122,7 +126,7 @@ bool config_receivers_check(struct yaml_binder *b, struct config *c);
 bool config_receivers_compile(struct config_loader *l, struct err *err);
 // Calls receiver_kind.complete for the integrations of the routed, or the unrouted, receivers.
 void config_receivers_complete(struct config *c, bool are_routed);
-void config_receivers_join_dir(struct config *c, str dir);
+void config_receivers_join_dir(struct config *c);
 // Takes one receiver through all these steps, for a configuration that is loaded already.
 bool config_receiver_load(struct config_loader *l, const struct yaml_node *node,
                           struct config_receiver *ret, struct err *err);

@@ -5,8 +5,6 @@
 #include "base/core/utf8.h"
 #include "base/text/web/url.h"
 
-#define OMIT .is_omitted_when_empty = true
-
 // ---- tracing -----------------------------------------------------------------------------------
 
 static void tracing_defaults(UNUSED struct yaml_binder *b, void *to)
@@ -36,30 +34,26 @@ static bool check_tracing(struct yaml_binder *b, UNUSED const struct yaml_node *
                      STR(t->compression));
 }
 
-#define TRACING(member, name, type, ...)                                                           \
-    YAML_FIELD(struct tracing_conf, member, name, type, __VA_ARGS__)
 #define CHECKED_TEXT(fn) .bind = fn, .print = yaml_print_text, .is_empty = yaml_text_is_empty
 
 static const struct yaml_field TRACING_FIELDS[] = {
-    TRACING(client_type, "client_type", YAML_T_CUSTOM, CHECKED_TEXT(bind_client_type), OMIT),
-    TRACING(endpoint, "endpoint", YAML_T_STR, OMIT),
-    TRACING(sampling_fraction, "sampling_fraction", YAML_T_FLOAT, OMIT),
-    TRACING(insecure, "insecure", YAML_T_BOOL, OMIT),
-    TRACING(tls, "tls_config", YAML_T_PTR, .sub = &TLS_CONF_YAML, OMIT),
-    TRACING(headers, "headers", YAML_T_CUSTOM, YAML_HEADERS, OMIT),
-    TRACING(compression, "compression", YAML_T_STR, OMIT),
-    TRACING(timeout, "timeout", YAML_T_CUSTOM, YAML_DUR_PROMETHEUS, OMIT),
+    FIELD(tracing_conf, client_type, YAML_T_CUSTOM, CHECKED_TEXT(bind_client_type), OMIT),
+    OPTIONAL_TEXT(tracing_conf, endpoint),
+    FIELD(tracing_conf, sampling_fraction, YAML_T_FLOAT, OMIT),
+    FIELD(tracing_conf, insecure, YAML_T_BOOL, OMIT),
+    YAML_FIELD(struct tracing_conf, tls, "tls_config", YAML_T_PTR, .sub = &TLS_CONF_YAML, OMIT),
+    FIELD(tracing_conf, headers, YAML_T_CUSTOM, YAML_HEADERS, OMIT),
+    OPTIONAL_TEXT(tracing_conf, compression),
+    FIELD(tracing_conf, timeout, YAML_T_CUSTOM, YAML_DUR_PROMETHEUS, OMIT),
     {0},
 };
-const struct yaml_struct CONFIG_TRACING_YAML = {.type_name = "tracing.plain",
-                                                .bytes = sizeof(struct tracing_conf),
-                                                .fields = TRACING_FIELDS,
-                                                .set_defaults = tracing_defaults,
-                                                .check = check_tracing};
+const struct yaml_struct CONFIG_TRACING_YAML =
+    TABLE(tracing_conf, "tracing.plain", TRACING_FIELDS, .set_defaults = tracing_defaults,
+          .check = check_tracing);
 
 // ---- event recorder: what all outputs have -----------------------------------------------------
 
-#define NAME YAML_FIELD(struct event_output_conf, name, "name", YAML_T_STR, OMIT)
+#define NAME OPTIONAL_TEXT(event_output_conf, name)
 
 // Indexed by event_output_kind.
 static const char *const KINDS[] = {"file", "stdout", "webhook", "kafka"};
@@ -93,13 +87,11 @@ static bool check_file_output(struct yaml_binder *b, const struct yaml_node *nod
 
 static const struct yaml_field FILE_FIELDS[] = {
     NAME,
-    YAML_FIELD(struct event_file_conf, path, "path", YAML_T_STR),
+    FIELD(event_file_conf, path, YAML_T_STR),
     {0},
 };
-static const struct yaml_struct FILE_YAML = {.type_name = "eventrecorder.plain",
-                                             .bytes = sizeof(struct event_file_conf),
-                                             .fields = FILE_FIELDS,
-                                             .check = check_file_output};
+static const struct yaml_struct FILE_YAML =
+    TABLE(event_file_conf, "eventrecorder.plain", FILE_FIELDS, .check = check_file_output);
 
 static bool check_stdout_output(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
@@ -107,10 +99,9 @@ static bool check_stdout_output(struct yaml_binder *b, const struct yaml_node *n
 }
 
 static const struct yaml_field STDOUT_FIELDS[] = {NAME, {0}};
-static const struct yaml_struct STDOUT_YAML = {.type_name = "eventrecorder.StdoutOutputConfig",
-                                               .bytes = sizeof(struct event_output_conf),
-                                               .fields = STDOUT_FIELDS,
-                                               .check = check_stdout_output};
+static const struct yaml_struct STDOUT_YAML =
+    TABLE(event_output_conf, "eventrecorder.StdoutOutputConfig", STDOUT_FIELDS,
+          .check = check_stdout_output);
 
 // ---- event recorder: webhook -------------------------------------------------------------------
 
@@ -143,28 +134,23 @@ static bool check_webhook_output(struct yaml_binder *b, const struct yaml_node *
     return identify(b, node, to, EVENT_OUTPUT_WEBHOOK, without_secrets(w->url.text, b->mem));
 }
 
-#define WEBHOOK(member, type, ...)                                                                 \
-    YAML_FIELD(struct event_webhook_conf, member, #member, type, OMIT, ##__VA_ARGS__)
-
 static const struct yaml_field WEBHOOK_FIELDS[] = {
     NAME,
-    WEBHOOK(url, YAML_T_CUSTOM, YAML_SECRET_URL),
+    FIELD(event_webhook_conf, url, YAML_T_CUSTOM, OMIT, YAML_SECRET_URL),
     YAML_FIELD(struct event_webhook_conf, http, "http_config", YAML_T_PTR, .sub = &HTTP_CONF_YAML,
                OMIT),
-    WEBHOOK(timeout, YAML_T_CUSTOM, YAML_DUR_PROMETHEUS),
-    WEBHOOK(workers, YAML_T_INT),
-    WEBHOOK(max_retries, YAML_T_INT),
-    WEBHOOK(retry_backoff, YAML_T_CUSTOM, YAML_DUR_PROMETHEUS),
-    WEBHOOK(batch, YAML_T_BOOL),
-    WEBHOOK(batch_max_events, YAML_T_INT),
-    WEBHOOK(batch_max_bytes, YAML_T_INT),
-    WEBHOOK(batch_flush_interval, YAML_T_CUSTOM, YAML_DUR_PROMETHEUS),
+    FIELD(event_webhook_conf, timeout, YAML_T_CUSTOM, OMIT, YAML_DUR_PROMETHEUS),
+    FIELD(event_webhook_conf, workers, YAML_T_INT, OMIT),
+    FIELD(event_webhook_conf, max_retries, YAML_T_INT, OMIT),
+    FIELD(event_webhook_conf, retry_backoff, YAML_T_CUSTOM, OMIT, YAML_DUR_PROMETHEUS),
+    FIELD(event_webhook_conf, batch, YAML_T_BOOL, OMIT),
+    FIELD(event_webhook_conf, batch_max_events, YAML_T_INT, OMIT),
+    FIELD(event_webhook_conf, batch_max_bytes, YAML_T_INT, OMIT),
+    FIELD(event_webhook_conf, batch_flush_interval, YAML_T_CUSTOM, OMIT, YAML_DUR_PROMETHEUS),
     {0},
 };
-static const struct yaml_struct WEBHOOK_YAML = {.type_name = "eventrecorder.plain",
-                                                .bytes = sizeof(struct event_webhook_conf),
-                                                .fields = WEBHOOK_FIELDS,
-                                                .check = check_webhook_output};
+static const struct yaml_struct WEBHOOK_YAML =
+    TABLE(event_webhook_conf, "eventrecorder.plain", WEBHOOK_FIELDS, .check = check_webhook_output);
 
 // ---- event recorder: kafka ---------------------------------------------------------------------
 
@@ -216,26 +202,21 @@ static bool check_kafka_output(struct yaml_binder *b, const struct yaml_node *no
                     arena_printf(b->mem, "%.*s/%.*s", STR(k->broker_list), STR(k->topic)));
 }
 
-#define KAFKA(member, type, ...)                                                                   \
-    YAML_FIELD(struct event_kafka_conf, member, #member, type, OMIT, ##__VA_ARGS__)
-
 static const struct yaml_field KAFKA_FIELDS[] = {
     NAME,
-    KAFKA(brokers, YAML_T_STRS),
-    KAFKA(topic, YAML_T_STR),
-    KAFKA(client_id, YAML_T_STR),
-    KAFKA(format, YAML_T_STR, .go_type = "kafka.Format"),
-    KAFKA(acks, YAML_T_STR, .go_type = "kafka.Acks"),
-    KAFKA(compression, YAML_T_STR, .go_type = "kafka.Compression"),
-    KAFKA(buffer_size, YAML_T_INT),
+    FIELD(event_kafka_conf, brokers, YAML_T_STRS, OMIT),
+    OPTIONAL_TEXT(event_kafka_conf, topic),
+    OPTIONAL_TEXT(event_kafka_conf, client_id),
+    FIELD(event_kafka_conf, format, YAML_T_STR, OMIT, .go_type = "kafka.Format"),
+    FIELD(event_kafka_conf, acks, YAML_T_STR, OMIT, .go_type = "kafka.Acks"),
+    FIELD(event_kafka_conf, compression, YAML_T_STR, OMIT, .go_type = "kafka.Compression"),
+    FIELD(event_kafka_conf, buffer_size, YAML_T_INT, OMIT),
     YAML_FIELD(struct event_kafka_conf, tls, "tls_config", YAML_T_PTR, .sub = &TLS_CONF_YAML, OMIT),
     {0},
 };
-static const struct yaml_struct KAFKA_YAML = {.type_name = "eventrecorder.plain",
-                                              .bytes = sizeof(struct event_kafka_conf),
-                                              .fields = KAFKA_FIELDS,
-                                              .set_defaults = kafka_defaults,
-                                              .check = check_kafka_output};
+static const struct yaml_struct KAFKA_YAML =
+    TABLE(event_kafka_conf, "eventrecorder.plain", KAFKA_FIELDS, .set_defaults = kafka_defaults,
+          .check = check_kafka_output);
 
 // ---- event recorder: the section ---------------------------------------------------------------
 
@@ -292,10 +273,8 @@ static const struct yaml_field RECORDER_FIELDS[] = {
     OUTPUTS(kafkas, "kafka_outputs", KAFKA_YAML, "KafkaOutputConfig"),
     {0},
 };
-const struct yaml_struct CONFIG_RECORDER_YAML = {.type_name = "eventrecorder.Config",
-                                                 .bytes = sizeof(struct event_recorder_conf),
-                                                 .fields = RECORDER_FIELDS,
-                                                 .check = check_recorder};
+const struct yaml_struct CONFIG_RECORDER_YAML =
+    TABLE(event_recorder_conf, "eventrecorder.Config", RECORDER_FIELDS, .check = check_recorder);
 
 // As in upstream, the paths in tracing.tls_config stay relative to the working directory.
 void config_outputs_join_dir(struct config *c, str dir)

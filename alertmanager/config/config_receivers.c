@@ -30,22 +30,13 @@ bool check_exactly_one(struct yaml_binder *b, bool has_one, bool has_other, cons
 // Every receiver has the label "name", with its name as the value.
 static bool add_name_label(struct yaml_binder *b, struct config_receiver *r)
 {
-    for (size_t i = 0; i < r->labels.count; i++) {
-        const struct yaml_str_pair *label = &r->labels.items[i];
-        if (!str_eq(label->key, S("name")))
-            continue;
-        if (str_eq(label->value, r->name))
-            return true;
+    const str *given = yaml_str_map_find(&r->labels, S("name"));
+    if (given && !str_eq(*given, r->name))
         return yaml_fail(b, "receiver label \"name\" must match receiver name %.*s, got %.*s",
-                         STR(quoted(b->mem, r->name)), STR(quoted(b->mem, label->value)));
-    }
-    struct yaml_str_map labels = {arena_array(b->mem, struct yaml_str_pair, r->labels.count + 1),
-                                  r->labels.count + 1};
-    if (r->labels.count)
-        memcpy(labels.items, r->labels.items, r->labels.count * sizeof(*labels.items));
-    labels.items[r->labels.count] = (struct yaml_str_pair){S("name"), r->name};
-    yaml_str_map_sort(&labels);
-    r->labels = labels;
+                         STR(quoted(b->mem, r->name)), STR(quoted(b->mem, *given)));
+    struct yaml_str_pair *label = arena_new(b->mem, struct yaml_str_pair);
+    *label = (struct yaml_str_pair){S("name"), r->name};
+    r->labels = yaml_str_map_merge(r->labels, (struct yaml_str_map){label, 1}, b->mem);
     return true;
 }
 
@@ -68,14 +59,12 @@ static bool check_fallback(struct yaml_binder *b, UNUSED const struct yaml_node 
 }
 
 static const struct yaml_field FALLBACK_FIELDS[] = {
-    YAML_FIELD(struct fallback_conf, receiver, "receiver", YAML_T_STR),
-    YAML_FIELD(struct fallback_conf, after, "after", YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
+    FIELD(fallback_conf, receiver, YAML_T_STR),
+    FIELD(fallback_conf, after, YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
     {0},
 };
-static const struct yaml_struct FALLBACK_YAML = {.type_name = "config.Fallback",
-                                                 .bytes = sizeof(struct fallback_conf),
-                                                 .fields = FALLBACK_FIELDS,
-                                                 .check = check_fallback};
+static const struct yaml_struct FALLBACK_YAML =
+    TABLE(fallback_conf, "config.Fallback", FALLBACK_FIELDS, .check = check_fallback);
 
 #define OWN_FIELD_COUNT 3
 #define KIND_FIELD(id, kind, type, position)                                                       \
@@ -85,17 +74,13 @@ static const struct yaml_struct FALLBACK_YAML = {.type_name = "config.Fallback",
 
 static const struct yaml_field RECEIVER_FIELDS[] = {
     // The fields are printed in this order.
-    YAML_FIELD(struct config_receiver, name, "name", YAML_T_STR),
-    YAML_FIELD(struct config_receiver, labels, "labels", YAML_T_STR_MAP, .is_labels = true, OMIT),
-    YAML_FIELD(struct config_receiver, fallback, "fallback", YAML_T_PTR, .sub = &FALLBACK_YAML,
-               OMIT),
+    FIELD(config_receiver, name, YAML_T_STR),
+    FIELD(config_receiver, labels, YAML_T_STR_MAP, .is_labels = true, OMIT),
+    FIELD(config_receiver, fallback, YAML_T_PTR, .sub = &FALLBACK_YAML, OMIT),
     [OWN_FIELD_COUNT + RECEIVER_KIND_COUNT] = {0}, RECEIVER_KINDS(KIND_FIELD)};
-const struct yaml_struct CONFIG_RECEIVER_YAML = {.type_name = "config.plain",
-                                                 .bytes = sizeof(struct config_receiver),
-                                                 .fields = RECEIVER_FIELDS,
-                                                 .check = check_receiver,
-                                                 .survives_errors = true,
-                                                 YAML_KEEPS_NODE(struct config_receiver, node)};
+const struct yaml_struct CONFIG_RECEIVER_YAML =
+    TABLE(config_receiver, "config.plain", RECEIVER_FIELDS, .check = check_receiver,
+          .survives_errors = true, YAML_KEEPS_NODE(struct config_receiver, node));
 
 // ---- the section's checks, and what receivers inherit ------------------------------------------
 
@@ -245,26 +230,20 @@ bool config_receivers_check(struct yaml_binder *b, struct config *c)
     return true;
 }
 
-struct joining {
-    struct config *config;
-    str dir;
-};
-
 static bool join_dir(void *owner, const struct receiver_kind *kind, UNUSED size_t idx,
                      struct integration_conf *conf)
 {
-    struct joining *j = owner;
-    if (conf && conf->written_http && conf->written_http != j->config->global->http &&
+    struct config *c = owner;
+    if (conf && conf->written_http && conf->written_http != c->global->http &&
         !kind->keeps_relative_paths)
-        http_conf_join_dir(conf->written_http, j->dir, &j->config->mem);
+        http_conf_join_dir(conf->written_http, path_dir(c->path), &c->mem);
     return true;
 }
 
-void config_receivers_join_dir(struct config *c, str dir)
+void config_receivers_join_dir(struct config *c)
 {
-    struct joining j = {c, dir};
     for (size_t i = 0; i < c->receiver_list.count; i++)
-        each_integration(YAML_LIST_AT(&c->receiver_list, struct config_receiver, i), join_dir, &j);
+        each_integration(YAML_LIST_AT(&c->receiver_list, struct config_receiver, i), join_dir, c);
 }
 
 // ---- integrations ------------------------------------------------------------------------------
@@ -367,7 +346,7 @@ bool config_receiver_load(struct config_loader *l, const struct yaml_node *node,
     if (!yaml_bind(&b, node, &CONFIG_RECEIVER_YAML, ret, err))
         return false;
     // This comes first, because the paths that it inherits are resolved already.
-    each_integration(ret, join_dir, &(struct joining){c, path_dir(c->path)});
+    each_integration(ret, join_dir, c);
     if (!each_integration(ret, check_integration, &in))
         return err_set(err, ERR_INVALID, "%.*s", STR(err_str(&b.error)));
     if (!l->global_http)

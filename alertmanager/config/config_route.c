@@ -225,40 +225,32 @@ static bool check_route(struct yaml_binder *b, const struct yaml_node *node, voi
     return true;
 }
 
-#define OMIT      .is_omitted_when_empty = true
 #define MATCHERS  YAML_MATCHERS, OMIT
 #define REGEX_MAP .bind = bind_regex_map, .print = print_str_map, .is_empty = is_empty_map, OMIT
 
 static const struct yaml_field ROUTE_FIELDS[] = {
-    YAML_FIELD(struct config_route, receiver, "receiver", YAML_T_STR, OMIT),
-    YAML_FIELD(struct config_route, group_by, "group_by", YAML_T_STRS,
-               YAML_SEEN(struct config_route, has_group_by), OMIT),
-    YAML_FIELD(struct config_route, match, "match", YAML_T_STR_MAP, .is_labels = true, OMIT),
-    YAML_FIELD(struct config_route, match_re, "match_re", YAML_T_CUSTOM, REGEX_MAP),
-    YAML_FIELD(struct config_route, matchers, "matchers", YAML_T_CUSTOM, MATCHERS),
+    OPTIONAL_TEXT(config_route, receiver),
+    FIELD(config_route, group_by, YAML_T_STRS, YAML_SEEN(struct config_route, has_group_by), OMIT),
+    FIELD(config_route, match, YAML_T_STR_MAP, .is_labels = true, OMIT),
+    FIELD(config_route, match_re, YAML_T_CUSTOM, REGEX_MAP),
+    FIELD(config_route, matchers, YAML_T_CUSTOM, MATCHERS),
     YAML_FIELD(struct config_route, mute_intervals, "mute_time_intervals", YAML_T_STRS, OMIT),
     YAML_FIELD(struct config_route, active_intervals, "active_time_intervals", YAML_T_STRS, OMIT),
     YAML_FIELD(struct config_route, is_continue, "continue", YAML_T_BOOL),
-    YAML_FIELD(struct config_route, routes, "routes", YAML_T_PTR_LIST, .sub = &CONFIG_ROUTE_YAML,
-               .go_type = "[]*config.Route", OMIT),
-    YAML_FIELD(struct config_route, group_wait, "group_wait", YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
-    YAML_FIELD(struct config_route, group_interval, "group_interval", YAML_T_CUSTOM, YAML_OPT_DUR,
-               OMIT),
-    YAML_FIELD(struct config_route, repeat_interval, "repeat_interval", YAML_T_CUSTOM, YAML_OPT_DUR,
-               OMIT),
+    FIELD(config_route, routes, YAML_T_PTR_LIST, .sub = &CONFIG_ROUTE_YAML,
+          .go_type = "[]*config.Route", OMIT),
+    FIELD(config_route, group_wait, YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
+    FIELD(config_route, group_interval, YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
+    FIELD(config_route, repeat_interval, YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
     YAML_FIELD(struct config_route, is_escalation, "escalation", YAML_T_CUSTOM, YAML_OPT_BOOL,
                OMIT),
-    YAML_FIELD(struct config_route, labels, "labels", YAML_T_STR_MAP, .is_labels = true,
-               .go_type = "model.LabelSet", .item_type = "model.LabelValue", OMIT,
-               .mark = FIELD_TEMPLATE),
+    FIELD(config_route, labels, YAML_T_STR_MAP, .is_labels = true, .go_type = "model.LabelSet",
+          .item_type = "model.LabelValue", OMIT, .mark = FIELD_TEMPLATE),
     {0},
 };
-const struct yaml_struct CONFIG_ROUTE_YAML = {.type_name = "config.plain",
-                                              .bytes = sizeof(struct config_route),
-                                              .fields = ROUTE_FIELDS,
-                                              .check = check_route,
-                                              .survives_errors = true,
-                                              YAML_KEEPS_NODE(struct config_route, node)};
+const struct yaml_struct CONFIG_ROUTE_YAML =
+    TABLE(config_route, "config.plain", ROUTE_FIELDS, .check = check_route, .survives_errors = true,
+          YAML_KEEPS_NODE(struct config_route, node));
 
 // ---- checks over the whole tree ----------------------------------------------------------------
 
@@ -378,23 +370,19 @@ static bool check_rule(struct yaml_binder *b, UNUSED const struct yaml_node *nod
 }
 
 static const struct yaml_field RULE_FIELDS[] = {
-    YAML_FIELD(struct config_rule, name, "name", YAML_T_STR, OMIT),
-    YAML_FIELD(struct config_rule, source_match, "source_match", YAML_T_STR_MAP, .is_labels = true,
-               OMIT),
-    YAML_FIELD(struct config_rule, source_match_re, "source_match_re", YAML_T_CUSTOM, REGEX_MAP),
-    YAML_FIELD(struct config_rule, source_matchers, "source_matchers", YAML_T_CUSTOM, MATCHERS),
-    YAML_FIELD(struct config_rule, target_match, "target_match", YAML_T_STR_MAP, .is_labels = true,
-               OMIT),
-    YAML_FIELD(struct config_rule, target_match_re, "target_match_re", YAML_T_CUSTOM, REGEX_MAP),
-    YAML_FIELD(struct config_rule, target_matchers, "target_matchers", YAML_T_CUSTOM, MATCHERS),
-    YAML_FIELD(struct config_rule, equal, "equal", YAML_T_STRS, OMIT),
+    OPTIONAL_TEXT(config_rule, name),
+    FIELD(config_rule, source_match, YAML_T_STR_MAP, .is_labels = true, OMIT),
+    FIELD(config_rule, source_match_re, YAML_T_CUSTOM, REGEX_MAP),
+    FIELD(config_rule, source_matchers, YAML_T_CUSTOM, MATCHERS),
+    FIELD(config_rule, target_match, YAML_T_STR_MAP, .is_labels = true, OMIT),
+    FIELD(config_rule, target_match_re, YAML_T_CUSTOM, REGEX_MAP),
+    FIELD(config_rule, target_matchers, YAML_T_CUSTOM, MATCHERS),
+    FIELD(config_rule, equal, YAML_T_STRS, OMIT),
     {0},
 };
-const struct yaml_struct CONFIG_RULE_YAML = {.type_name = "common.plain",
-                                             .bytes = sizeof(struct config_rule),
-                                             .fields = RULE_FIELDS,
-                                             .check = check_rule,
-                                             YAML_KEEPS_NODE(struct config_rule, node)};
+const struct yaml_struct CONFIG_RULE_YAML =
+    TABLE(config_rule, "common.plain", RULE_FIELDS, .check = check_rule,
+          YAML_KEEPS_NODE(struct config_rule, node));
 
 static struct str_list sorted_unique(const struct str_list *list, struct arena *mem)
 {

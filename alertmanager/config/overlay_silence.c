@@ -125,21 +125,17 @@ static bool check_silence(struct yaml_binder *b, const struct yaml_node *node, v
            yaml_fail_err(b, &err);
 }
 
-#define FIELD(...) YAML_FIELD(struct overlay_silence, __VA_ARGS__, OMIT)
-
 static const struct yaml_field SILENCE_FIELDS[] = {
-    FIELD(entry.name, "name", YAML_T_STR),
-    FIELD(matchers, "matchers", YAML_T_CUSTOM, YAML_MATCHERS),
-    FIELD(entry.comment, "comment", YAML_T_STR),
-    FIELD(starts_text, "starts_at", YAML_T_STR),
-    FIELD(ends_text, "ends_at", YAML_T_STR),
-    FIELD(zone, "location", YAML_T_CUSTOM, YAML_LOCATION),
-    FIELD(recurrence.intervals, "time_intervals", YAML_T_LIST, .sub = &TIME_INTERVAL_YAML),
+    YAML_FIELD(struct overlay_silence, entry.name, "name", YAML_T_STR, OMIT),
+    FIELD(overlay_silence, matchers, YAML_T_CUSTOM, YAML_MATCHERS, OMIT),
+    YAML_FIELD(struct overlay_silence, entry.comment, "comment", YAML_T_STR, OMIT),
+    YAML_FIELD(struct overlay_silence, starts_text, "starts_at", YAML_T_STR, OMIT),
+    YAML_FIELD(struct overlay_silence, ends_text, "ends_at", YAML_T_STR, OMIT),
+    YAML_FIELD(struct overlay_silence, zone, "location", YAML_T_CUSTOM, YAML_LOCATION, OMIT),
+    YAML_FIELD(struct overlay_silence, recurrence.intervals, "time_intervals", YAML_T_LIST,
+               .sub = &TIME_INTERVAL_YAML, OMIT),
     {0},
 };
-const struct yaml_struct OVERLAY_SILENCE_YAML = {
-    .type_name = "overlay.Silence",
-    .bytes = sizeof(struct overlay_silence),
-    .fields = SILENCE_FIELDS,
-    .check = check_silence,
-    YAML_KEEPS_NODE(struct overlay_silence, recurrence.node)};
+const struct yaml_struct OVERLAY_SILENCE_YAML =
+    TABLE(overlay_silence, "overlay.Silence", SILENCE_FIELDS, .check = check_silence,
+          YAML_KEEPS_NODE(struct overlay_silence, recurrence.node));

@@ -86,17 +86,19 @@ static bool check_fallback(struct yaml_binder *b, const struct yaml_node *node, 
     return check_escalation(b, node, to);
 }
 
-#define FIELD(...) YAML_FIELD(struct overlay_entry, __VA_ARGS__, OMIT)
-#define SELECTION  FIELD(names, "for", YAML_T_STRS), FIELD(pattern, "for_re", YAML_T_STR)
+#define SELECTION                                                                                  \
+    YAML_FIELD(struct overlay_entry, names, "for", YAML_T_STRS, OMIT),                             \
+        YAML_FIELD(struct overlay_entry, pattern, "for_re", YAML_T_STR, OMIT)
 #define TARGET                                                                                     \
-    FIELD(receiver, "receiver", YAML_T_STR), FIELD(after, "after", YAML_T_CUSTOM, YAML_OPT_DUR)
+    OPTIONAL_TEXT(overlay_entry, receiver),                                                        \
+        FIELD(overlay_entry, after, YAML_T_CUSTOM, YAML_OPT_DUR, OMIT)
 #define ENTRY .bytes = sizeof(struct overlay_entry), YAML_KEEPS_NODE(struct overlay_entry, node)
 
 static const struct yaml_field INTEGRATION_FIELDS[] = {
     SELECTION,
     // Through `sub`, field_check.h finds the templates and finding.h the secrets.
-    FIELD(options, "add", YAML_T_CUSTOM, .bind = bind_options, .print = print_options,
-          .sub = &CONFIG_RECEIVER_YAML),
+    YAML_FIELD(struct overlay_entry, options, "add", YAML_T_CUSTOM, .bind = bind_options,
+               .print = print_options, .sub = &CONFIG_RECEIVER_YAML, OMIT),
     {0},
 };
 static const struct yaml_struct INTEGRATION_YAML = {.type_name = "overlay.Integration",
@@ -109,7 +111,7 @@ static const struct yaml_struct FALLBACK_YAML = {
     .type_name = "overlay.Fallback", .fields = FALLBACK_FIELDS, .check = check_fallback, ENTRY};
 
 static const struct yaml_field ESCALATION_FIELDS[] = {
-    SELECTION, FIELD(matchers, "matchers", YAML_T_CUSTOM, YAML_MATCHERS), TARGET, {0}};
+    SELECTION, FIELD(overlay_entry, matchers, YAML_T_CUSTOM, YAML_MATCHERS, OMIT), TARGET, {0}};
 static const struct yaml_struct ESCALATION_YAML = {.type_name = "overlay.Escalation",
                                                    .fields = ESCALATION_FIELDS,
                                                    .check = check_escalation,
@@ -126,8 +128,7 @@ static const struct yaml_field FILE_FIELDS[] = {
     LIST(OVERLAY_SILENCES, "silences", OVERLAY_SILENCE_YAML),
     {0},
 };
-const struct yaml_struct OVERLAY_YAML = {
-    .type_name = "overlay.File", .bytes = sizeof(struct overlay_file), .fields = FILE_FIELDS};
+const struct yaml_struct OVERLAY_YAML = TABLE(overlay_file, "overlay.File", FILE_FIELDS);
 
 // Returns the length of the first line with its break. In YAML, LS and PS end a comment too.
 static size_t line_bytes(str text)

@@ -168,8 +168,6 @@ static bool check_file(struct yaml_binder *b, const struct yaml_node *node, UNUS
 
 // ---- the tables --------------------------------------------------------------------------------
 
-#define TABLE(struct_, name, fields_, check_)                                                      \
-    .type_name = (name), .bytes = sizeof(struct_), .fields = (fields_), .check = (check_)
 #define LABELS(struct_, member, ...)                                                               \
     YAML_FIELD(struct_, member, #member, YAML_T_STR_MAP, .go_type = "a map such as {team: db}",    \
                __VA_ARGS__)
@@ -192,58 +190,51 @@ static const struct yaml_field ALERT_FIELDS[] = {
     LABELS(struct case_alert, annotations, ),
     {0},
 };
-static const struct yaml_struct ALERT_YAML = {
-    TABLE(struct case_alert, "an alert", ALERT_FIELDS, check_alert),
-    YAML_KEEPS_NODE(struct case_alert, node)};
+static const struct yaml_struct ALERT_YAML =
+    TABLE(case_alert, "an alert", ALERT_FIELDS, .check = check_alert,
+          YAML_KEEPS_NODE(struct case_alert, node));
 
 static const struct yaml_field TEXT_FIELDS[] = {
-    YAML_FIELD(struct case_text, field, "field", YAML_T_STR),
-    YAML_FIELD(struct case_text, template, "template", YAML_T_STR),
-    YAML_FIELD(struct case_text, equals, "equals", YAML_T_STR,
-               YAML_SEEN(struct case_text, has_equals)),
-    YAML_FIELD(struct case_text, contains, "contains", YAML_T_STRS, .go_type = "a list of strings"),
+    FIELD(case_text, field, YAML_T_STR),
+    FIELD(case_text, template, YAML_T_STR),
+    FIELD(case_text, equals, YAML_T_STR, YAML_SEEN(struct case_text, has_equals)),
+    FIELD(case_text, contains, YAML_T_STRS, .go_type = "a list of strings"),
     {0},
 };
-static const struct yaml_struct TEXT_YAML = {
-    TABLE(struct case_text, "a text", TEXT_FIELDS, check_text),
-    YAML_KEEPS_NODE(struct case_text, node)};
+static const struct yaml_struct TEXT_YAML = TABLE(
+    case_text, "a text", TEXT_FIELDS, .check = check_text, YAML_KEEPS_NODE(struct case_text, node));
 
 static const struct yaml_field GROUP_FIELDS[] = {
-    YAML_FIELD(struct case_group, receiver, "receiver", YAML_T_STR),
+    FIELD(case_group, receiver, YAML_T_STR),
     LABELS(struct case_group, labels, YAML_SEEN(struct case_group, has_labels)),
     YAML_FIELD(struct case_group, members, "alerts", YAML_T_CUSTOM, .bind = bind_members),
-    YAML_FIELD(struct case_group, texts, "texts", YAML_T_LIST, .sub = &TEXT_YAML,
-               .go_type = "a list of texts"),
+    FIELD(case_group, texts, YAML_T_LIST, .sub = &TEXT_YAML, .go_type = "a list of texts"),
     {0},
 };
-static const struct yaml_struct GROUP_YAML = {
-    TABLE(struct case_group, "a group", GROUP_FIELDS, check_group),
-    YAML_KEEPS_NODE(struct case_group, node)};
+static const struct yaml_struct GROUP_YAML =
+    TABLE(case_group, "a group", GROUP_FIELDS, .check = check_group,
+          YAML_KEEPS_NODE(struct case_group, node));
 
 static const struct yaml_field CASE_FIELDS[] = {
-    YAML_FIELD(struct test_case, name, "name", YAML_T_STR),
-    YAML_FIELD(struct test_case, time, "time", YAML_T_CUSTOM, .bind = bind_time),
+    FIELD(test_case, name, YAML_T_STR),
+    FIELD(test_case, time, YAML_T_CUSTOM, .bind = bind_time),
     YAML_FIELD(struct test_case, only, "", YAML_T_STRUCT, .sub = &ALERT_YAML, .is_inline = true),
-    YAML_FIELD(struct test_case, alerts, "alerts", YAML_T_LIST, .sub = &ALERT_YAML,
-               .go_type = "a list of alerts"),
-    YAML_FIELD(struct test_case, groups, "groups", YAML_T_LIST, .sub = &GROUP_YAML,
-               .go_type = "a list of groups"),
+    FIELD(test_case, alerts, YAML_T_LIST, .sub = &ALERT_YAML, .go_type = "a list of alerts"),
+    FIELD(test_case, groups, YAML_T_LIST, .sub = &GROUP_YAML, .go_type = "a list of groups"),
     {0},
 };
-static const struct yaml_struct CASE_YAML = {
-    TABLE(struct test_case, "a test", CASE_FIELDS, check_case),
-    YAML_KEEPS_NODE(struct test_case, node)};
+static const struct yaml_struct CASE_YAML = TABLE(
+    test_case, "a test", CASE_FIELDS, .check = check_case, YAML_KEEPS_NODE(struct test_case, node));
 
 static const struct yaml_field FILE_FIELDS[] = {
-    YAML_FIELD(struct test_file, config_file, "config_file", YAML_T_STR),
-    YAML_FIELD(struct test_file, time, "time", YAML_T_CUSTOM, .bind = bind_time),
-    YAML_FIELD(struct test_file, external_url, "external_url", YAML_T_STR),
-    YAML_FIELD(struct test_file, tests, "tests", YAML_T_LIST, .sub = &CASE_YAML,
-               .go_type = "a list of tests"),
+    FIELD(test_file, config_file, YAML_T_STR),
+    FIELD(test_file, time, YAML_T_CUSTOM, .bind = bind_time),
+    FIELD(test_file, external_url, YAML_T_STR),
+    FIELD(test_file, tests, YAML_T_LIST, .sub = &CASE_YAML, .go_type = "a list of tests"),
     {0},
 };
-const struct yaml_struct TEST_FILE_YAML = {
-    TABLE(struct test_file, "a test file", FILE_FIELDS, check_file)};
+const struct yaml_struct TEST_FILE_YAML =
+    TABLE(test_file, "a test file", FILE_FIELDS, .check = check_file);
 
 const char *test_list_key(enum test_list list)
 {

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "alertmanager/config/tables.h"
 #include "base/text/unicode.h"
 
 #define SECRET_BYTES_MIN 16
@@ -32,37 +33,32 @@ const char *access_role_name(enum access_role role)
 
 static const struct yaml_field GRANT_FIELDS[] = {
     YAML_FIELD(struct access_grant, role_name, "role", YAML_T_STR),
-    YAML_FIELD(struct access_grant, logins, "logins", YAML_T_STRS),
-    YAML_FIELD(struct access_grant, users, "users", YAML_T_STRS),
-    YAML_FIELD(struct access_grant, groups, "groups", YAML_T_STRS),
+    FIELD(access_grant, logins, YAML_T_STRS),
+    FIELD(access_grant, users, YAML_T_STRS),
+    FIELD(access_grant, groups, YAML_T_STRS),
     YAML_FIELD(struct access_grant, is_for_anonymous, "anonymous", YAML_T_BOOL),
-    YAML_FIELD(struct access_grant, keeps_author, "keeps_author", YAML_T_BOOL),
-    YAML_FIELD(struct access_grant, silences_need, "silences_need", YAML_T_STR_MAP),
+    FIELD(access_grant, keeps_author, YAML_T_BOOL),
+    FIELD(access_grant, silences_need, YAML_T_STR_MAP),
     {0},
 };
-static const struct yaml_struct GRANT_YAML = {.type_name = "grant",
-                                              .bytes = sizeof(struct access_grant),
-                                              .fields = GRANT_FIELDS,
-                                              YAML_KEEPS_NODE(struct access_grant, node)};
+static const struct yaml_struct GRANT_YAML =
+    TABLE(access_grant, "grant", GRANT_FIELDS, YAML_KEEPS_NODE(struct access_grant, node));
 
 static const struct yaml_field PROXY_FIELDS[] = {
-    YAML_FIELD(struct access_proxy, logins, "logins", YAML_T_STRS),
-    YAML_FIELD(struct access_proxy, secret, "secret", YAML_T_SECRET),
-    YAML_FIELD(struct access_proxy, groups_header, "groups_header", YAML_T_STR),
+    FIELD(access_proxy, logins, YAML_T_STRS),
+    FIELD(access_proxy, secret, YAML_T_SECRET),
+    FIELD(access_proxy, groups_header, YAML_T_STR),
     {0},
 };
-static const struct yaml_struct PROXY_YAML = {.type_name = "proxy",
-                                              .bytes = sizeof(struct access_proxy),
-                                              .fields = PROXY_FIELDS,
-                                              YAML_KEEPS_NODE(struct access_proxy, node)};
+static const struct yaml_struct PROXY_YAML =
+    TABLE(access_proxy, "proxy", PROXY_FIELDS, YAML_KEEPS_NODE(struct access_proxy, node));
 
 static const struct yaml_field RULES_FIELDS[] = {
-    YAML_FIELD(struct access_rules, proxy, "proxy", YAML_T_STRUCT, .sub = &PROXY_YAML),
-    YAML_FIELD(struct access_rules, grants, "grants", YAML_T_LIST, .sub = &GRANT_YAML),
+    FIELD(access_rules, proxy, YAML_T_STRUCT, .sub = &PROXY_YAML),
+    FIELD(access_rules, grants, YAML_T_LIST, .sub = &GRANT_YAML),
     {0},
 };
-const struct yaml_struct ACCESS_YAML = {
-    .type_name = "access file", .bytes = sizeof(struct access_rules), .fields = RULES_FIELDS};
+const struct yaml_struct ACCESS_YAML = TABLE(access_rules, "access file", RULES_FIELDS);
 
 // Fails with the line of the mapping's `key`, or of the mapping itself if it lacks that key.
 #define fail_at(err, mapping, key, format, ...)                                                    \

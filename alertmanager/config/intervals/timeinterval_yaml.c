@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Parses and prints the YAML form of time intervals, with upstream's error texts.
 #include "alertmanager/config/intervals/timeinterval.h"
+#include "alertmanager/config/tables.h"
 #include "base/core/hash.h"
 #include "base/service/zoneinfo.h"
 #include "base/text/unicode.h"
@@ -31,22 +32,9 @@ static bool find_name(const str *names, size_t count, str text, int64_t *ret)
     return false;
 }
 
-static bool fail_number(struct yaml_binder *b, str text, const char *why)
+static bool read_number(struct yaml_binder *b, str text, int64_t *ret)
 {
-    defer(buf_done) struct buf shown = {.max = ERR_TEXT_BYTES};
-    buf_put_quoted(&shown, text);
-    return yaml_fail(b, "strconv.Atoi: parsing %.*s: %s", STR(buf_str(&shown)), why);
-}
-
-static bool read_number(struct yaml_binder *b, str text, int64_t *ret) // Go's strconv.Atoi
-{
-    if (str_to_i64(text, ret))
-        return true;
-    bool has_sign = text.n && (text.p[0] == '-' || text.p[0] == '+');
-    bool is_number = text.n > has_sign;
-    for (size_t i = has_sign; i < text.n; i++)
-        is_number &= char_is_digit(text.p[i]);
-    return fail_number(b, text, is_number ? "value out of range" : "invalid syntax");
+    return str_to_i64(text, ret) || yaml_fail(b, "\"%.*s\" is not a whole number", STR(text));
 }
 
 static bool read_weekday(struct yaml_binder *b, str text, int64_t *ret)
@@ -190,15 +178,12 @@ struct written_time {
 
 static bool read_time(struct yaml_binder *b, str text, int64_t *ret)
 {
-    const char *p = text.p;
-    bool is_time = text.n == 5 && p[2] == ':';
-    for (size_t i = 0; is_time && i < 5; i++)
-        is_time = i == 2 || char_is_digit(p[i]);
-    if (is_time) {
-        int hour = (p[0] - '0') * 10 + p[1] - '0', minute = (p[3] - '0') * 10 + p[4] - '0';
+    uint32_t hour, minute;
+    if (text.n == 5 && text.p[2] == ':' && str_read_digits(text, 2, 10, &hour) &&
+        str_read_digits(str_skip(text, 3), 2, 10, &minute) && minute < 60 &&
+        hour * 60 + minute <= 24 * 60) {
         *ret = hour * 60 + minute;
-        if (minute < 60 && (hour < 24 || (hour == 24 && minute == 0)))
-            return true;
+        return true;
     }
     return yaml_fail(b, "couldn't parse timestamp %.*s, invalid format", STR(text));
 }
@@ -219,10 +204,8 @@ static const struct yaml_field TIME_FIELDS[] = {
     YAML_FIELD(struct written_time, end, "end_time", YAML_T_STR),
     {0},
 };
-static const struct yaml_struct TIME_YAML = {.type_name = "timeinterval.yamlTimeRange",
-                                             .bytes = sizeof(struct written_time),
-                                             .fields = TIME_FIELDS,
-                                             .check = check_time};
+static const struct yaml_struct TIME_YAML =
+    TABLE(written_time, "timeinterval.yamlTimeRange", TIME_FIELDS, .check = check_time);
 
 static bool bind_times(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
@@ -383,9 +366,8 @@ static const struct yaml_field INTERVAL_FIELDS[] = {
                .is_omitted_when_empty = true),
     {0},
 };
-const struct yaml_struct TIME_INTERVAL_YAML = {.type_name = "timeinterval.TimeInterval",
-                                               .bytes = sizeof(struct time_interval),
-                                               .fields = INTERVAL_FIELDS};
+const struct yaml_struct TIME_INTERVAL_YAML =
+    TABLE(time_interval, "timeinterval.TimeInterval", INTERVAL_FIELDS);
 
 static bool check_named(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
@@ -400,20 +382,14 @@ static bool check_named_mute(struct yaml_binder *b, UNUSED const struct yaml_nod
 }
 
 static const struct yaml_field NAMED_FIELDS[] = {
-    YAML_FIELD(struct named_interval, name, "name", YAML_T_STR),
+    FIELD(named_interval, name, YAML_T_STR),
     YAML_FIELD(struct named_interval, intervals, "time_intervals", YAML_T_LIST,
                .sub = &TIME_INTERVAL_YAML),
     {0},
 };
-const struct yaml_struct NAMED_INTERVAL_YAML = {.type_name = "config.plain",
-                                                .bytes = sizeof(struct named_interval),
-                                                .fields = NAMED_FIELDS,
-                                                .check = check_named,
-                                                .survives_errors = true,
-                                                YAML_KEEPS_NODE(struct named_interval, node)};
-const struct yaml_struct NAMED_MUTE_INTERVAL_YAML = {.type_name = "config.plain",
-                                                     .bytes = sizeof(struct named_interval),
-                                                     .fields = NAMED_FIELDS,
-                                                     .check = check_named_mute,
-                                                     .survives_errors = true,
-                                                     YAML_KEEPS_NODE(struct named_interval, node)};
+const struct yaml_struct NAMED_INTERVAL_YAML =
+    TABLE(named_interval, "config.plain", NAMED_FIELDS, .check = check_named,
+          .survives_errors = true, YAML_KEEPS_NODE(struct named_interval, node));
+const struct yaml_struct NAMED_MUTE_INTERVAL_YAML =
+    TABLE(named_interval, "config.plain", NAMED_FIELDS, .check = check_named_mute,
+          .survives_errors = true, YAML_KEEPS_NODE(struct named_interval, node));

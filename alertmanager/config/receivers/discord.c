@@ -18,25 +18,20 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
                              "webhook_url_file");
 }
 
-#define FIELD(member, type, ...) YAML_FIELD(struct discord_conf, member, #member, type, __VA_ARGS__)
-
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(discord_conf),
     HTTP_CONFIG(discord_conf),
-    FIELD(webhook_url, YAML_T_CUSTOM, YAML_SECRET_URL, OMIT),
-    FIELD(webhook_url_file, YAML_T_STR, OMIT),
-    FIELD(content, YAML_T_STR, OMIT, TEMPLATE),
-    FIELD(title, YAML_T_STR, OMIT, TEMPLATE),
-    FIELD(message, YAML_T_STR, OMIT, TEMPLATE),
-    FIELD(username, YAML_T_STR, OMIT),
-    FIELD(avatar_url, YAML_T_STR, OMIT),
+    FIELD(discord_conf, webhook_url, YAML_T_CUSTOM, YAML_SECRET_URL, OMIT),
+    OPTIONAL_TEXT(discord_conf, webhook_url_file),
+    TEMPLATED(discord_conf, content),
+    TEMPLATED(discord_conf, title),
+    TEMPLATED(discord_conf, message),
+    OPTIONAL_TEXT(discord_conf, username),
+    OPTIONAL_TEXT(discord_conf, avatar_url),
     {0},
 };
-const struct yaml_struct DISCORD_YAML = {.type_name = "discord.plain",
-                                         .bytes = sizeof(struct discord_conf),
-                                         .fields = FIELDS,
-                                         .set_defaults = set_defaults,
-                                         .check = check};
+const struct yaml_struct DISCORD_YAML =
+    TABLE(discord_conf, "discord.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
 const struct receiver_kind RECEIVER_DISCORD = {
     .ops = &DISCORD_OPS,

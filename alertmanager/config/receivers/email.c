@@ -61,22 +61,11 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
 static void complete(void *conf, struct arena *mem)
 {
     struct email_conf *c = conf;
-    const struct yaml_str_pair usual[] = {
-        {S("Subject"), EMAIL_USUAL_SUBJECT},
-        {S("To"), c->to},
-        {S("From"), c->from},
-    };
-    struct yaml_str_map h = {
-        arena_array(mem, struct yaml_str_pair, c->headers.count + ARRAY_LEN(usual)),
-        c->headers.count};
-    if (h.count)
-        memcpy(h.items, c->headers.items, h.count * sizeof(*h.items));
-    for (size_t i = 0; i < ARRAY_LEN(usual); i++) {
-        if (!yaml_str_map_find(&c->headers, usual[i].key))
-            h.items[h.count++] = usual[i];
-    }
-    yaml_str_map_sort(&h);
-    c->headers = h;
+    struct yaml_str_map usual = {arena_array(mem, struct yaml_str_pair, 3), 3};
+    usual.items[0] = (struct yaml_str_pair){S("From"), c->from};
+    usual.items[1] = (struct yaml_str_pair){S("Subject"), EMAIL_USUAL_SUBJECT};
+    usual.items[2] = (struct yaml_str_pair){S("To"), c->to};
+    c->headers = yaml_str_map_merge(usual, c->headers, mem);
 }
 
 static void take_text(str *to, str global)
@@ -147,36 +136,30 @@ static const struct yaml_struct THREADING_YAML = {.type_name = "config.Threading
                                                   .bytes = sizeof(email_threading),
                                                   .fields = THREADING_FIELDS};
 
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct email_conf, member, #member, type, OMIT __VA_OPT__(, ) __VA_ARGS__)
-
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(email_conf),
-    FIELD(to, YAML_T_STR, TEMPLATE),
-    FIELD(from, YAML_T_STR, TEMPLATE),
-    FIELD(hello, YAML_T_STR),
-    FIELD(smarthost, YAML_T_CUSTOM, YAML_HOST_PORT),
-    FIELD(auth_username, YAML_T_STR),
-    FIELD(auth_password, YAML_T_SECRET),
-    FIELD(auth_password_file, YAML_T_STR),
-    FIELD(auth_secret, YAML_T_SECRET),
-    FIELD(auth_secret_file, YAML_T_STR),
-    FIELD(auth_identity, YAML_T_STR),
-    FIELD(auth_oauth2, YAML_T_PTR, .sub = &OAUTH2_CONF_YAML),
-    FIELD(headers, YAML_T_STR_MAP, TEMPLATE),
-    FIELD(html, YAML_T_STR, HTML_TEMPLATE),
-    FIELD(text, YAML_T_STR, TEMPLATE),
-    FIELD(require_tls, YAML_T_CUSTOM, YAML_OPT_BOOL),
+    TEMPLATED(email_conf, to),
+    TEMPLATED(email_conf, from),
+    OPTIONAL_TEXT(email_conf, hello),
+    FIELD(email_conf, smarthost, YAML_T_CUSTOM, OMIT, YAML_HOST_PORT),
+    OPTIONAL_TEXT(email_conf, auth_username),
+    FIELD(email_conf, auth_password, YAML_T_SECRET, OMIT),
+    OPTIONAL_TEXT(email_conf, auth_password_file),
+    FIELD(email_conf, auth_secret, YAML_T_SECRET, OMIT),
+    OPTIONAL_TEXT(email_conf, auth_secret_file),
+    OPTIONAL_TEXT(email_conf, auth_identity),
+    FIELD(email_conf, auth_oauth2, YAML_T_PTR, OMIT, .sub = &OAUTH2_CONF_YAML),
+    FIELD(email_conf, headers, YAML_T_STR_MAP, OMIT, TEMPLATE),
+    FIELD(email_conf, html, YAML_T_STR, OMIT, HTML_TEMPLATE),
+    TEMPLATED(email_conf, text),
+    FIELD(email_conf, require_tls, YAML_T_CUSTOM, OMIT, YAML_OPT_BOOL),
     YAML_FIELD(struct email_conf, tls, "tls_config", YAML_T_PTR, .sub = &TLS_CONF_YAML, OMIT),
-    FIELD(force_implicit_tls, YAML_T_CUSTOM, YAML_OPT_BOOL),
-    FIELD(threading, YAML_T_STRUCT, .sub = &THREADING_YAML),
+    FIELD(email_conf, force_implicit_tls, YAML_T_CUSTOM, OMIT, YAML_OPT_BOOL),
+    FIELD(email_conf, threading, YAML_T_STRUCT, OMIT, .sub = &THREADING_YAML),
     {0},
 };
-const struct yaml_struct EMAIL_YAML = {.type_name = "config.plain",
-                                       .bytes = sizeof(struct email_conf),
-                                       .fields = FIELDS,
-                                       .set_defaults = set_defaults,
-                                       .check = check};
+const struct yaml_struct EMAIL_YAML =
+    TABLE(email_conf, "config.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
 static struct receiver_server server(const void *conf)
 {
@@ -184,11 +167,10 @@ static struct receiver_server server(const void *conf)
     const bool modes[] = {c->require_tls.value, c->force_implicit_tls.is_set,
                           c->force_implicit_tls.value};
     uint64_t hash = hash_seeded(hash_seeded(0, c->smarthost.port), str_from(modes, sizeof(modes)));
-    const struct tlsconf *t = c->tls;
-    if (t)
-        hash = httpconf_hash_tls(
-            hash, &(struct httpconf_tls){t->ca, t->cert, t->key, t->server_name,
-                                         t->insecure_skip_verify, t->min_version, t->max_version});
+    if (c->tls) {
+        const struct httpconf_tls tls = config_httpconf_tls(c->tls);
+        hash = httpconf_hash_tls(hash, &tls);
+    }
     return (struct receiver_server){.host = c->smarthost.host, .smtp_hash = hash};
 }
 

@@ -33,26 +33,20 @@ static bool open_token_file(struct env *env, void *conf, UNUSED struct arena *me
            err_wrap(err, "failed to read alert_source_token_file");
 }
 
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct incidentio_conf, member, #member, type, __VA_ARGS__)
-
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(incidentio_conf),
     HTTP_CONFIG(incidentio_conf),
-    FIELD(url, YAML_T_CUSTOM, YAML_URL),
-    YAML_FIELD(struct incidentio_conf, url_file, "url_file", YAML_T_STR),
-    FIELD(alert_source_token, YAML_T_SECRET, OMIT),
-    FIELD(alert_source_token_file, YAML_T_STR, OMIT),
-    YAML_FIELD(struct incidentio_conf, max_alerts, "max_alerts", YAML_T_UINT),
+    FIELD(incidentio_conf, url, YAML_T_CUSTOM, YAML_URL),
+    FIELD(incidentio_conf, url_file, YAML_T_STR),
+    FIELD(incidentio_conf, alert_source_token, YAML_T_SECRET, OMIT),
+    OPTIONAL_TEXT(incidentio_conf, alert_source_token_file),
+    FIELD(incidentio_conf, max_alerts, YAML_T_UINT),
     REQUEST_TIMEOUT(incidentio_conf),
-    FIELD(metadata, YAML_T_STR_MAP, OMIT, TEMPLATE),
+    FIELD(incidentio_conf, metadata, YAML_T_STR_MAP, OMIT, TEMPLATE),
     {0},
 };
-const struct yaml_struct INCIDENTIO_YAML = {.type_name = "incidentio.plain",
-                                            .bytes = sizeof(struct incidentio_conf),
-                                            .fields = FIELDS,
-                                            .set_defaults = receiver_defaults,
-                                            .check = check};
+const struct yaml_struct INCIDENTIO_YAML = TABLE(incidentio_conf, "incidentio.plain", FIELDS,
+                                                 .set_defaults = receiver_defaults, .check = check);
 
 const struct receiver_kind RECEIVER_INCIDENTIO = {
     .ops = &INCIDENTIO_OPS,

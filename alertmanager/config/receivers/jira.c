@@ -17,12 +17,10 @@ static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 
 static const struct yaml_field TEXT_FIELDS[] = {
     YAML_FIELD(struct jira_field, text, "template", YAML_T_STR, OMIT, TEMPLATE),
-    YAML_FIELD(struct jira_field, enable_update, "enable_update", YAML_T_CUSTOM, YAML_OPT_BOOL,
-               OMIT),
+    FIELD(jira_field, enable_update, YAML_T_CUSTOM, YAML_OPT_BOOL, OMIT),
     {0},
 };
-static const struct yaml_struct TEXT_YAML = {
-    .type_name = "jira.plain", .bytes = sizeof(struct jira_field), .fields = TEXT_FIELDS};
+static const struct yaml_struct TEXT_YAML = TABLE(jira_field, "jira.plain", TEXT_FIELDS);
 
 static bool bind_text(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
@@ -46,27 +44,17 @@ static bool text_is_empty(const void *from)
 // ---- labels: a list, or a mapping with values and enable_update ---------------------------------
 
 static const struct yaml_field LABELS_FIELDS[] = {
-    YAML_FIELD(struct jira_labels, values, "values", YAML_T_STRS, OMIT, TEMPLATE),
-    YAML_FIELD(struct jira_labels, enable_update, "enable_update", YAML_T_CUSTOM, YAML_OPT_BOOL,
-               OMIT),
+    FIELD(jira_labels, values, YAML_T_STRS, OMIT, TEMPLATE),
+    FIELD(jira_labels, enable_update, YAML_T_CUSTOM, YAML_OPT_BOOL, OMIT),
     {0},
 };
-static const struct yaml_struct LABELS_YAML = {
-    .type_name = "jira.labels", .bytes = sizeof(struct jira_labels), .fields = LABELS_FIELDS};
+static const struct yaml_struct LABELS_YAML = TABLE(jira_labels, "jira.labels", LABELS_FIELDS);
 
 static bool bind_labels(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
-    struct str_list *values = &((struct jira_labels *)to)->values;
     if (node->kind == YAML_MAPPING)
         return yaml_bind_struct(b, node, &LABELS_YAML, to);
-    if (node->kind != YAML_SEQUENCE)
-        return yaml_problem_type(b, node, "[]string");
-    *values = (struct str_list){arena_array(b->mem, str, node->count), node->count};
-    yaml_each (i, node) {
-        if (!yaml_to_str(node->items[i], &values->items[i]))
-            yaml_problem_type(b, node->items[i], "string");
-    }
-    return true;
+    return bind_str_list(b, node, "[]string", "string", &((struct jira_labels *)to)->values);
 }
 
 static void print_labels(struct yaml_printer *p, const void *from)
@@ -95,49 +83,39 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
         return yaml_fail(b, "missing project in jira_config");
     if (c->issue_type.n == 0)
         return yaml_fail(b, "missing issue_type in jira_config");
-    return str_eq(c->api_type, S("auto")) || str_eq(c->api_type, S("cloud")) ||
-           str_eq(c->api_type, S("datacenter")) ||
+    return str_is_one_of(c->api_type, "auto cloud datacenter") ||
            yaml_fail(b, "unknown api_type on jira_config, must be auto, cloud or datacenter");
 }
 
 static bool inherit(struct yaml_binder *b, const struct config_global *g, void *conf)
 {
     struct jira_conf *c = conf;
-    if (!c->api_url.is_set)
-        c->api_url = g->jira_api_url;
-    return c->api_url.is_set || yaml_fail(b, "no global Jira Cloud URL set");
+    return inherit_url(b, &c->api_url, g->jira_api_url, "Jira Cloud");
 }
 
 // ---- the table ---------------------------------------------------------------------------------
 
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct jira_conf, member, #member, type, __VA_ARGS__, OMIT)
-#define PLAIN(member) YAML_FIELD(struct jira_conf, member, #member, YAML_T_STR, OMIT)
-
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(jira_conf),
     HTTP_CONFIG(jira_conf),
-    FIELD(api_url, YAML_T_CUSTOM, YAML_URL),
-    PLAIN(api_type),
-    FIELD(project, YAML_T_STR, TEMPLATE),
-    FIELD(summary, YAML_T_CUSTOM, JIRA_TEXT, TEMPLATE),
-    FIELD(description, YAML_T_CUSTOM, JIRA_TEXT, TEMPLATE),
-    FIELD(labels, YAML_T_CUSTOM, JIRA_LABELS, TEMPLATE),
-    FIELD(priority, YAML_T_STR, TEMPLATE),
-    FIELD(issue_type, YAML_T_STR, TEMPLATE),
-    PLAIN(reopen_transition),
-    PLAIN(resolve_transition),
-    PLAIN(wont_fix_resolution),
-    FIELD(reopen_duration, YAML_T_CUSTOM, YAML_DUR_PROMETHEUS),
-    FIELD(fields, YAML_T_CUSTOM, VALUE_MAP, TEMPLATE),
-    YAML_FIELD(struct jira_conf, create_only_fields, "create_only_fields", YAML_T_STRS, OMIT),
+    FIELD(jira_conf, api_url, YAML_T_CUSTOM, YAML_URL, OMIT),
+    OPTIONAL_TEXT(jira_conf, api_type),
+    TEMPLATED(jira_conf, project),
+    FIELD(jira_conf, summary, YAML_T_CUSTOM, JIRA_TEXT, TEMPLATE, OMIT),
+    FIELD(jira_conf, description, YAML_T_CUSTOM, JIRA_TEXT, TEMPLATE, OMIT),
+    FIELD(jira_conf, labels, YAML_T_CUSTOM, JIRA_LABELS, TEMPLATE, OMIT),
+    TEMPLATED(jira_conf, priority),
+    TEMPLATED(jira_conf, issue_type),
+    OPTIONAL_TEXT(jira_conf, reopen_transition),
+    OPTIONAL_TEXT(jira_conf, resolve_transition),
+    OPTIONAL_TEXT(jira_conf, wont_fix_resolution),
+    FIELD(jira_conf, reopen_duration, YAML_T_CUSTOM, YAML_DUR_PROMETHEUS, OMIT),
+    FIELD(jira_conf, fields, YAML_T_CUSTOM, VALUE_MAP, TEMPLATE, OMIT),
+    FIELD(jira_conf, create_only_fields, YAML_T_STRS, OMIT),
     {0},
 };
-const struct yaml_struct JIRA_YAML = {.type_name = "jira.plain",
-                                      .bytes = sizeof(struct jira_conf),
-                                      .fields = FIELDS,
-                                      .set_defaults = set_defaults,
-                                      .check = check};
+const struct yaml_struct JIRA_YAML =
+    TABLE(jira_conf, "jira.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
 const struct receiver_kind RECEIVER_JIRA = {
     .ops = &JIRA_OPS,

@@ -7,6 +7,7 @@
 #pragma once
 #include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/field_check.h"
+#include "alertmanager/config/tables.h"
 
 #define RECEIVER_SETTINGS_MAX 5
 
@@ -79,10 +80,10 @@ uint64_t receiver_connection(enum receiver_kind_id kind, const struct integratio
 
 // ---- for the tables of fields ------------------------------------------------------------------
 
-#define OMIT          .is_omitted_when_empty = true
 #define TEMPLATE      .mark = FIELD_TEMPLATE // all strings in the field are templates
 #define HTML_TEMPLATE .mark = FIELD_HTML_TEMPLATE
 
+#define TEMPLATED(struct_, member) FIELD(struct_, member, YAML_T_STR, OMIT, TEMPLATE)
 #define SEND_RESOLVED(conf)                                                                        \
     YAML_FIELD(struct conf, base.send_resolved, "send_resolved", YAML_T_BOOL),                     \
         YAML_FIELD(struct conf, base.send_resolved_when_muted, "send_resolved_when_muted",         \
@@ -110,7 +111,11 @@ bool check_exactly_one(struct yaml_binder *b, bool has_one, bool has_other, cons
 // ---- values.c ----------------------------------------------------------------------------------
 
 // Inherits the global secret and its file together, and only if the receiver sets neither.
-void inherit_secret(str *to, str *to_file, str global, str global_file);
+// Returns whether one of them is set then.
+bool inherit_secret(str *to, str *to_file, str global, str global_file);
+// Inherits the global URL. Without either, it fails with "no global <service> URL set".
+bool inherit_url(struct yaml_binder *b, struct yaml_url *to, struct yaml_url global,
+                 const char *service);
 
 // Binds a mapping with string keys and arbitrary values, Go's map[string]interface {}, to a const
 // struct yaml_node *. The stored node has unique string keys.

@@ -2,6 +2,7 @@
 #include "notify/integrations/mattermost.h"
 
 #include "alertmanager/config/receivers/chat.h"
+#include "alertmanager/config/tables.h"
 #include "notify/integrations/common/chat.h"
 
 static void set_defaults(UNUSED struct yaml_binder *b, void *to)
@@ -43,16 +44,13 @@ static bool inherit(struct yaml_binder *b, const struct config_global *g, void *
 
 // ---- the tables --------------------------------------------------------------------------------
 
-#define TEXT(struct_, member) YAML_FIELD(struct struct_, member, #member, YAML_T_STR, OMIT)
-
 static const struct yaml_field FIELD_FIELDS[] = {
-    TEXT(chat_field, title),
-    TEXT(chat_field, value),
+    OPTIONAL_TEXT(chat_field, title),
+    OPTIONAL_TEXT(chat_field, value),
     YAML_FIELD(struct chat_field, is_short, "short", YAML_T_CUSTOM, YAML_OPT_BOOL, OMIT),
     {0},
 };
-static const struct yaml_struct FIELD_YAML = {
-    .type_name = "mattermost.plain", .bytes = sizeof(struct chat_field), .fields = FIELD_FIELDS};
+static const struct yaml_struct FIELD_YAML = TABLE(chat_field, "mattermost.plain", FIELD_FIELDS);
 
 // The fields of an attachment, as members of `struct_` with the prefix `at`.
 #define ATTACHMENT_TEXT(struct_, at, member)                                                       \
@@ -75,54 +73,43 @@ static const struct yaml_field ATTACHMENT_FIELDS[] = {
     ATTACHMENT_END(mattermost_attachment, ),
     {0},
 };
-static const struct yaml_struct ATTACHMENT_YAML = {.type_name = "mattermost.MattermostAttachment",
-                                                   .bytes = sizeof(struct mattermost_attachment),
-                                                   .fields = ATTACHMENT_FIELDS};
+static const struct yaml_struct ATTACHMENT_YAML =
+    TABLE(mattermost_attachment, "mattermost.MattermostAttachment", ATTACHMENT_FIELDS);
 
-static const struct yaml_field PROPS_FIELDS[] = {TEXT(mattermost_props, card), {0}};
-static const struct yaml_struct PROPS_YAML = {.type_name = "mattermost.MattermostProps",
-                                              .bytes = sizeof(struct mattermost_props),
-                                              .fields = PROPS_FIELDS};
+static const struct yaml_field PROPS_FIELDS[] = {OPTIONAL_TEXT(mattermost_props, card), {0}};
+static const struct yaml_struct PROPS_YAML =
+    TABLE(mattermost_props, "mattermost.MattermostProps", PROPS_FIELDS);
 
 static const struct yaml_field PRIORITY_FIELDS[] = {
-    TEXT(mattermost_priority, priority),
-    YAML_FIELD(struct mattermost_priority, requested_ack, "requested_ack", YAML_T_BOOL, OMIT),
-    YAML_FIELD(struct mattermost_priority, persistent_notifications, "persistent_notifications",
-               YAML_T_BOOL, OMIT),
+    OPTIONAL_TEXT(mattermost_priority, priority),
+    FIELD(mattermost_priority, requested_ack, YAML_T_BOOL, OMIT),
+    FIELD(mattermost_priority, persistent_notifications, YAML_T_BOOL, OMIT),
     {0},
 };
-static const struct yaml_struct PRIORITY_YAML = {.type_name = "mattermost.MattermostPriority",
-                                                 .bytes = sizeof(struct mattermost_priority),
-                                                 .fields = PRIORITY_FIELDS};
-
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct mattermost_conf, member, #member, type, __VA_ARGS__)
-#define TEMPLATED(member) FIELD(member, YAML_T_STR, OMIT, TEMPLATE)
+static const struct yaml_struct PRIORITY_YAML =
+    TABLE(mattermost_priority, "mattermost.MattermostPriority", PRIORITY_FIELDS);
 
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(mattermost_conf),
     HTTP_CONFIG(mattermost_conf),
-    FIELD(webhook_url, YAML_T_CUSTOM, YAML_SECRET_URL, OMIT),
-    FIELD(webhook_url_file, YAML_T_STR, OMIT),
-    TEMPLATED(channel),
-    TEMPLATED(username),
+    FIELD(mattermost_conf, webhook_url, YAML_T_CUSTOM, YAML_SECRET_URL, OMIT),
+    OPTIONAL_TEXT(mattermost_conf, webhook_url_file),
+    TEMPLATED(mattermost_conf, channel),
+    TEMPLATED(mattermost_conf, username),
     ATTACHMENT_TEXT(mattermost_conf, own., text),
     ATTACHMENT_BEGIN(mattermost_conf, own.),
     ATTACHMENT_END(mattermost_conf, own.),
-    TEMPLATED(icon_url),
-    TEMPLATED(icon_emoji),
-    FIELD(attachments, YAML_T_LIST, .sub = &ATTACHMENT_YAML,
+    TEMPLATED(mattermost_conf, icon_url),
+    TEMPLATED(mattermost_conf, icon_emoji),
+    FIELD(mattermost_conf, attachments, YAML_T_LIST, .sub = &ATTACHMENT_YAML,
           .go_type = "[]*mattermost.MattermostAttachment", OMIT, TEMPLATE),
-    TEMPLATED(type),
-    FIELD(props, YAML_T_PTR, .sub = &PROPS_YAML, OMIT, TEMPLATE),
-    FIELD(priority, YAML_T_PTR, .sub = &PRIORITY_YAML, OMIT, TEMPLATE),
+    TEMPLATED(mattermost_conf, type),
+    FIELD(mattermost_conf, props, YAML_T_PTR, .sub = &PROPS_YAML, OMIT, TEMPLATE),
+    FIELD(mattermost_conf, priority, YAML_T_PTR, .sub = &PRIORITY_YAML, OMIT, TEMPLATE),
     {0},
 };
-const struct yaml_struct MATTERMOST_YAML = {.type_name = "mattermost.plain",
-                                            .bytes = sizeof(struct mattermost_conf),
-                                            .fields = FIELDS,
-                                            .set_defaults = set_defaults,
-                                            .check = check};
+const struct yaml_struct MATTERMOST_YAML = TABLE(mattermost_conf, "mattermost.plain", FIELDS,
+                                                 .set_defaults = set_defaults, .check = check);
 
 const struct receiver_kind RECEIVER_MATTERMOST = {
     .ops = &MATTERMOST_OPS,

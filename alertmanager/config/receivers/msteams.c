@@ -19,27 +19,21 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
                              "webhook_url_file");
 }
 
-#define FIELD(member, type, ...) YAML_FIELD(struct msteams_conf, member, #member, type, __VA_ARGS__)
-
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(msteams_conf),
     HTTP_CONFIG(msteams_conf),
-    FIELD(webhook_url, YAML_T_CUSTOM, YAML_SECRET_URL, OMIT),
-    FIELD(webhook_url_file, YAML_T_STR, OMIT),
-    FIELD(title, YAML_T_STR, OMIT, TEMPLATE),
-    FIELD(summary, YAML_T_STR, OMIT, TEMPLATE),
-    FIELD(text, YAML_T_STR, OMIT, TEMPLATE),
+    FIELD(msteams_conf, webhook_url, YAML_T_CUSTOM, YAML_SECRET_URL, OMIT),
+    OPTIONAL_TEXT(msteams_conf, webhook_url_file),
+    TEMPLATED(msteams_conf, title),
+    TEMPLATED(msteams_conf, summary),
+    TEMPLATED(msteams_conf, text),
     {0},
 };
-const struct yaml_struct MSTEAMS_YAML = {.type_name = "msteams.plain",
-                                         .bytes = sizeof(struct msteams_conf),
-                                         .fields = FIELDS,
-                                         .set_defaults = set_defaults,
-                                         .check = check};
+const struct yaml_struct MSTEAMS_YAML =
+    TABLE(msteams_conf, "msteams.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
-static const char *name_successor(const void *conf, struct arena *mem)
+static const char *name_successor(UNUSED const void *conf, UNUSED struct arena *mem)
 {
-    (void)conf, (void)mem;
     return "Microsoft has retired the connectors of msteams_configs: create a workflow for the "
            "channel and give its URL to msteamsv2_configs";
 }

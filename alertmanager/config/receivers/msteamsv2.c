@@ -28,23 +28,17 @@ static bool inherit(UNUSED struct yaml_binder *b, const struct config_global *g,
     return true;
 }
 
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct msteamsv2_conf, member, #member, type, __VA_ARGS__)
-
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(msteamsv2_conf),
     HTTP_CONFIG(msteamsv2_conf),
-    FIELD(webhook_url, YAML_T_CUSTOM, YAML_SECRET_URL, OMIT),
-    FIELD(webhook_url_file, YAML_T_STR, OMIT),
-    FIELD(title, YAML_T_STR, OMIT, TEMPLATE),
-    FIELD(text, YAML_T_STR, OMIT, TEMPLATE),
+    FIELD(msteamsv2_conf, webhook_url, YAML_T_CUSTOM, YAML_SECRET_URL, OMIT),
+    OPTIONAL_TEXT(msteamsv2_conf, webhook_url_file),
+    TEMPLATED(msteamsv2_conf, title),
+    TEMPLATED(msteamsv2_conf, text),
     {0},
 };
-const struct yaml_struct MSTEAMSV2_YAML = {.type_name = "msteamsv2.plain",
-                                           .bytes = sizeof(struct msteamsv2_conf),
-                                           .fields = FIELDS,
-                                           .set_defaults = set_defaults,
-                                           .check = check};
+const struct yaml_struct MSTEAMSV2_YAML =
+    TABLE(msteamsv2_conf, "msteamsv2.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
 const struct receiver_kind RECEIVER_MSTEAMSV2 = {
     .ops = &MSTEAMSV2_OPS,

@@ -4,8 +4,6 @@
 #include "alertmanager/config/receivers/kinds.h"
 #include "notify/integrations/common/endpoint.h"
 
-#define TYPES "^(team|teams|user|escalation|schedule)$"
-
 static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
     struct opsgenie_conf *c = to;
@@ -16,17 +14,6 @@ static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 }
 
 // ---- checks ------------------------------------------------------------------------------------
-
-static bool is_type(str type) // must agree with TYPES
-{
-    static const str NAMES[] = {S_INIT("team"), S_INIT("teams"), S_INIT("user"),
-                                S_INIT("escalation"), S_INIT("schedule")};
-    for (size_t i = 0; i < ARRAY_LEN(NAMES); i++) {
-        if (str_eq(type, NAMES[i]))
-            return true;
-    }
-    return false;
-}
 
 static bool fail_responder(struct yaml_binder *b, const struct opsgenie_responder *r,
                            const char *why)
@@ -50,7 +37,9 @@ static bool check_responder(struct yaml_binder *b, const struct opsgenie_respond
     struct buf lower = {.mem = b->mem};
     buf_put_lower(&lower, r.type);
     r.type = buf_str(&lower); // only for the check; the type is sent as written
-    return is_type(r.type) || fail_responder(b, &r, "type does not match valid options " TYPES);
+    return str_is_one_of(r.type, "team teams user escalation schedule") ||
+           fail_responder(
+               b, &r, "type does not match valid options ^(team|teams|user|escalation|schedule)$");
 }
 
 static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
@@ -68,13 +57,11 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
 static bool inherit(struct yaml_binder *b, const struct config_global *g, void *conf)
 {
     struct opsgenie_conf *c = conf;
-    if (!c->api_url.is_set)
-        c->api_url = g->opsgenie_api_url;
-    if (!c->api_url.is_set)
-        return yaml_fail(b, "no global OpsGenie URL set");
+    if (!inherit_url(b, &c->api_url, g->opsgenie_api_url, "OpsGenie"))
+        return false;
     c->api_url.text = endpoint_with_slash(c->api_url.text, b->mem);
-    inherit_secret(&c->api_key, &c->api_key_file, g->opsgenie_api_key, g->opsgenie_api_key_file);
-    return c->api_key.n || c->api_key_file.n ||
+    return inherit_secret(&c->api_key, &c->api_key_file, g->opsgenie_api_key,
+                          g->opsgenie_api_key_file) ||
            yaml_fail(b, "no global OpsGenie API Key set either inline or in a file");
 }
 
@@ -90,47 +77,37 @@ static const char *name_successor(const void *conf, struct arena *mem)
 
 // ---- tables ------------------------------------------------------------------------------------
 
-#define TEXT(struct_, member)                                                                      \
-    YAML_FIELD(struct struct_, member, #member, YAML_T_STR, OMIT, TEMPLATE)
-
 static const struct yaml_field RESPONDER_FIELDS[] = {
-    TEXT(opsgenie_responder, id),
-    TEXT(opsgenie_responder, name),
-    TEXT(opsgenie_responder, username),
-    TEXT(opsgenie_responder, type),
+    TEMPLATED(opsgenie_responder, id),
+    TEMPLATED(opsgenie_responder, name),
+    TEMPLATED(opsgenie_responder, username),
+    TEMPLATED(opsgenie_responder, type),
     {0},
 };
-static const struct yaml_struct RESPONDER_YAML = {.type_name = "opsgenie.OpsGenieConfigResponder",
-                                                  .bytes = sizeof(struct opsgenie_responder),
-                                                  .fields = RESPONDER_FIELDS};
-
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct opsgenie_conf, member, #member, type, OMIT __VA_OPT__(, ) __VA_ARGS__)
+static const struct yaml_struct RESPONDER_YAML =
+    TABLE(opsgenie_responder, "opsgenie.OpsGenieConfigResponder", RESPONDER_FIELDS);
 
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(opsgenie_conf),
     HTTP_CONFIG(opsgenie_conf),
-    FIELD(api_key, YAML_T_SECRET, TEMPLATE),
-    FIELD(api_key_file, YAML_T_STR),
-    FIELD(api_url, YAML_T_CUSTOM, YAML_URL),
-    TEXT(opsgenie_conf, message),
-    TEXT(opsgenie_conf, description),
-    TEXT(opsgenie_conf, source),
-    FIELD(details, YAML_T_STR_MAP, TEMPLATE),
-    TEXT(opsgenie_conf, entity),
-    FIELD(responders, YAML_T_LIST, .sub = &RESPONDER_YAML),
-    TEXT(opsgenie_conf, actions),
-    TEXT(opsgenie_conf, tags),
-    TEXT(opsgenie_conf, note),
-    TEXT(opsgenie_conf, priority),
-    FIELD(update_alerts, YAML_T_BOOL),
+    FIELD(opsgenie_conf, api_key, YAML_T_SECRET, OMIT, TEMPLATE),
+    OPTIONAL_TEXT(opsgenie_conf, api_key_file),
+    FIELD(opsgenie_conf, api_url, YAML_T_CUSTOM, OMIT, YAML_URL),
+    TEMPLATED(opsgenie_conf, message),
+    TEMPLATED(opsgenie_conf, description),
+    TEMPLATED(opsgenie_conf, source),
+    FIELD(opsgenie_conf, details, YAML_T_STR_MAP, OMIT, TEMPLATE),
+    TEMPLATED(opsgenie_conf, entity),
+    FIELD(opsgenie_conf, responders, YAML_T_LIST, OMIT, .sub = &RESPONDER_YAML),
+    TEMPLATED(opsgenie_conf, actions),
+    TEMPLATED(opsgenie_conf, tags),
+    TEMPLATED(opsgenie_conf, note),
+    TEMPLATED(opsgenie_conf, priority),
+    FIELD(opsgenie_conf, update_alerts, YAML_T_BOOL, OMIT),
     {0},
 };
-const struct yaml_struct OPSGENIE_YAML = {.type_name = "opsgenie.plain",
-                                          .bytes = sizeof(struct opsgenie_conf),
-                                          .fields = FIELDS,
-                                          .set_defaults = set_defaults,
-                                          .check = check};
+const struct yaml_struct OPSGENIE_YAML =
+    TABLE(opsgenie_conf, "opsgenie.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
 const struct receiver_kind RECEIVER_OPSGENIE = {
     .ops = &OPSGENIE_OPS,

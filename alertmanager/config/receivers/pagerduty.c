@@ -79,65 +79,52 @@ static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
 static bool inherit(struct yaml_binder *b, const struct config_global *g, void *conf)
 {
     struct pagerduty_conf *c = conf;
-    if (!c->url.is_set)
-        c->url = g->pagerduty_url;
-    return c->url.is_set || yaml_fail(b, "no global PagerDuty URL set");
+    return inherit_url(b, &c->url, g->pagerduty_url, "PagerDuty");
 }
 
 // ---- tables ------------------------------------------------------------------------------------
 
-#define TEXT(struct_, member)                                                                      \
-    YAML_FIELD(struct struct_, member, #member, YAML_T_STR, OMIT, TEMPLATE)
-
 static const struct yaml_field IMAGE_FIELDS[] = {
-    TEXT(pagerduty_image, src),
-    TEXT(pagerduty_image, alt),
-    TEXT(pagerduty_image, href),
+    TEMPLATED(pagerduty_image, src),
+    TEMPLATED(pagerduty_image, alt),
+    TEMPLATED(pagerduty_image, href),
     {0},
 };
-static const struct yaml_struct IMAGE_YAML = {.type_name = "pagerduty.PagerdutyImage",
-                                              .bytes = sizeof(struct pagerduty_image),
-                                              .fields = IMAGE_FIELDS};
+static const struct yaml_struct IMAGE_YAML =
+    TABLE(pagerduty_image, "pagerduty.PagerdutyImage", IMAGE_FIELDS);
 
 static const struct yaml_field LINK_FIELDS[] = {
-    TEXT(pagerduty_link, href),
-    TEXT(pagerduty_link, text),
+    TEMPLATED(pagerduty_link, href),
+    TEMPLATED(pagerduty_link, text),
     {0},
 };
-static const struct yaml_struct LINK_YAML = {.type_name = "pagerduty.PagerdutyLink",
-                                             .bytes = sizeof(struct pagerduty_link),
-                                             .fields = LINK_FIELDS};
-
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct pagerduty_conf, member, #member, type, __VA_ARGS__)
+static const struct yaml_struct LINK_YAML =
+    TABLE(pagerduty_link, "pagerduty.PagerdutyLink", LINK_FIELDS);
 
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(pagerduty_conf),
     HTTP_CONFIG(pagerduty_conf),
-    FIELD(service_key, YAML_T_SECRET, OMIT, TEMPLATE),
-    FIELD(service_key_file, YAML_T_STR, OMIT),
-    FIELD(routing_key, YAML_T_SECRET, OMIT, TEMPLATE),
-    FIELD(routing_key_file, YAML_T_STR, OMIT),
-    FIELD(url, YAML_T_CUSTOM, YAML_URL, OMIT),
-    TEXT(pagerduty_conf, client),
-    TEXT(pagerduty_conf, client_url),
-    TEXT(pagerduty_conf, description),
-    FIELD(details, YAML_T_CUSTOM, VALUE_MAP, OMIT, TEMPLATE),
-    FIELD(images, YAML_T_LIST, .sub = &IMAGE_YAML, OMIT),
-    FIELD(links, YAML_T_LIST, .sub = &LINK_YAML, OMIT),
-    TEXT(pagerduty_conf, source),
-    TEXT(pagerduty_conf, severity),
-    TEXT(pagerduty_conf, class),
-    TEXT(pagerduty_conf, component),
-    TEXT(pagerduty_conf, group),
+    FIELD(pagerduty_conf, service_key, YAML_T_SECRET, OMIT, TEMPLATE),
+    OPTIONAL_TEXT(pagerduty_conf, service_key_file),
+    FIELD(pagerduty_conf, routing_key, YAML_T_SECRET, OMIT, TEMPLATE),
+    OPTIONAL_TEXT(pagerduty_conf, routing_key_file),
+    FIELD(pagerduty_conf, url, YAML_T_CUSTOM, YAML_URL, OMIT),
+    TEMPLATED(pagerduty_conf, client),
+    TEMPLATED(pagerduty_conf, client_url),
+    TEMPLATED(pagerduty_conf, description),
+    FIELD(pagerduty_conf, details, YAML_T_CUSTOM, VALUE_MAP, OMIT, TEMPLATE),
+    FIELD(pagerduty_conf, images, YAML_T_LIST, .sub = &IMAGE_YAML, OMIT),
+    FIELD(pagerduty_conf, links, YAML_T_LIST, .sub = &LINK_YAML, OMIT),
+    TEMPLATED(pagerduty_conf, source),
+    TEMPLATED(pagerduty_conf, severity),
+    TEMPLATED(pagerduty_conf, class),
+    TEMPLATED(pagerduty_conf, component),
+    TEMPLATED(pagerduty_conf, group),
     REQUEST_TIMEOUT(pagerduty_conf),
     {0},
 };
-const struct yaml_struct PAGERDUTY_YAML = {.type_name = "pagerduty.plain",
-                                           .bytes = sizeof(struct pagerduty_conf),
-                                           .fields = FIELDS,
-                                           .set_defaults = set_defaults,
-                                           .check = check};
+const struct yaml_struct PAGERDUTY_YAML =
+    TABLE(pagerduty_conf, "pagerduty.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
 const struct receiver_kind RECEIVER_PAGERDUTY = {
     .ops = &PAGERDUTY_OPS,

@@ -36,39 +36,31 @@ static bool bind_duration(struct yaml_binder *b, const struct yaml_node *node, v
     return dur_parse_go(text, to, &err) || yaml_fail_err(b, &err);
 }
 
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct pushover_conf, member, #member, type, __VA_ARGS__, OMIT)
-#define PLAIN(member, type) YAML_FIELD(struct pushover_conf, member, #member, type, OMIT)
-#define TEXT(member)        YAML_FIELD(struct pushover_conf, member, #member, YAML_T_STR, OMIT, TEMPLATE)
-#define DURATION(member)                                                                           \
-    FIELD(member, YAML_T_CUSTOM, .bind = bind_duration, .print = yaml_print_dur_go)
+#define DURATION .bind = bind_duration, .print = yaml_print_dur_go
 
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(pushover_conf),
     HTTP_CONFIG(pushover_conf),
-    FIELD(user_key, YAML_T_SECRET, TEMPLATE),
-    PLAIN(user_key_file, YAML_T_STR),
-    FIELD(token, YAML_T_SECRET, TEMPLATE),
-    PLAIN(token_file, YAML_T_STR),
-    TEXT(title),
-    TEXT(message),
-    TEXT(url),
-    TEXT(url_title),
-    TEXT(device),
-    TEXT(sound),
-    TEXT(priority),
-    DURATION(retry),
-    DURATION(expire),
-    DURATION(ttl),
-    PLAIN(html, YAML_T_BOOL),
-    PLAIN(monospace, YAML_T_BOOL),
+    FIELD(pushover_conf, user_key, YAML_T_SECRET, TEMPLATE, OMIT),
+    OPTIONAL_TEXT(pushover_conf, user_key_file),
+    FIELD(pushover_conf, token, YAML_T_SECRET, TEMPLATE, OMIT),
+    OPTIONAL_TEXT(pushover_conf, token_file),
+    TEMPLATED(pushover_conf, title),
+    TEMPLATED(pushover_conf, message),
+    TEMPLATED(pushover_conf, url),
+    TEMPLATED(pushover_conf, url_title),
+    TEMPLATED(pushover_conf, device),
+    TEMPLATED(pushover_conf, sound),
+    TEMPLATED(pushover_conf, priority),
+    FIELD(pushover_conf, retry, YAML_T_CUSTOM, DURATION, OMIT),
+    FIELD(pushover_conf, expire, YAML_T_CUSTOM, DURATION, OMIT),
+    FIELD(pushover_conf, ttl, YAML_T_CUSTOM, DURATION, OMIT),
+    FIELD(pushover_conf, html, YAML_T_BOOL, OMIT),
+    FIELD(pushover_conf, monospace, YAML_T_BOOL, OMIT),
     {0},
 };
-const struct yaml_struct PUSHOVER_YAML = {.type_name = "pushover.plain",
-                                          .bytes = sizeof(struct pushover_conf),
-                                          .fields = FIELDS,
-                                          .set_defaults = set_defaults,
-                                          .check = check};
+const struct yaml_struct PUSHOVER_YAML =
+    TABLE(pushover_conf, "pushover.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
 static struct receiver_server server(UNUSED const void *conf)
 {

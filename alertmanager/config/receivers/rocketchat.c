@@ -77,67 +77,58 @@ static void print_short(struct yaml_printer *p, const void *from)
 static const struct yaml_field FIELD_FIELDS[] = {
     YAML_FIELD(struct chat_field, is_short, "short", YAML_T_CUSTOM, .bind = bind_opt_bool,
                .print = print_short),
-    YAML_FIELD(struct chat_field, title, "title", YAML_T_STR),
-    YAML_FIELD(struct chat_field, value, "value", YAML_T_STR),
+    FIELD(chat_field, title, YAML_T_STR),
+    FIELD(chat_field, value, YAML_T_STR),
     {0},
 };
-static const struct yaml_struct FIELD_YAML = {.type_name = "rocketchat.RocketchatAttachmentField",
-                                              .bytes = sizeof(struct chat_field),
-                                              .fields = FIELD_FIELDS};
-
-#define ACTION(member, name, type) YAML_FIELD(struct rocketchat_action, member, name, type)
+static const struct yaml_struct FIELD_YAML =
+    TABLE(chat_field, "rocketchat.RocketchatAttachmentField", FIELD_FIELDS);
 
 static const struct yaml_field ACTION_FIELDS[] = {
-    ACTION(type, "type", YAML_T_STR),
-    ACTION(text, "text", YAML_T_STR),
-    ACTION(url, "url", YAML_T_STR),
-    ACTION(image_url, "imageurl", YAML_T_STR),
-    ACTION(is_webview, "iswebview", YAML_T_BOOL),
-    ACTION(webview_height_ratio, "webviewheightratio", YAML_T_STR),
-    ACTION(msg, "msg", YAML_T_STR),
-    ACTION(msg_in_chat_window, "msginchatwindow", YAML_T_BOOL),
-    ACTION(msg_processing_type, "msgprocessingtype", YAML_T_STR),
+    FIELD(rocketchat_action, type, YAML_T_STR),
+    FIELD(rocketchat_action, text, YAML_T_STR),
+    FIELD(rocketchat_action, url, YAML_T_STR),
+    YAML_FIELD(struct rocketchat_action, image_url, "imageurl", YAML_T_STR),
+    YAML_FIELD(struct rocketchat_action, is_webview, "iswebview", YAML_T_BOOL),
+    YAML_FIELD(struct rocketchat_action, webview_height_ratio, "webviewheightratio", YAML_T_STR),
+    FIELD(rocketchat_action, msg, YAML_T_STR),
+    YAML_FIELD(struct rocketchat_action, msg_in_chat_window, "msginchatwindow", YAML_T_BOOL),
+    YAML_FIELD(struct rocketchat_action, msg_processing_type, "msgprocessingtype", YAML_T_STR),
     {0},
 };
-static const struct yaml_struct ACTION_YAML = {.type_name = "rocketchat.RocketchatAttachmentAction",
-                                               .bytes = sizeof(struct rocketchat_action),
-                                               .fields = ACTION_FIELDS};
-
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct rocketchat_conf, member, #member, type, __VA_ARGS__)
-#define TEMPLATED(member) FIELD(member, YAML_T_STR, OMIT, TEMPLATE)
+static const struct yaml_struct ACTION_YAML =
+    TABLE(rocketchat_action, "rocketchat.RocketchatAttachmentAction", ACTION_FIELDS);
 
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(rocketchat_conf),
     HTTP_CONFIG(rocketchat_conf),
-    FIELD(api_url, YAML_T_CUSTOM, YAML_URL, OMIT),
-    FIELD(token_id, YAML_T_SECRET, YAML_SEEN(struct rocketchat_conf, has_token_id), OMIT),
-    FIELD(token_id_file, YAML_T_STR, OMIT),
-    FIELD(token, YAML_T_SECRET, YAML_SEEN(struct rocketchat_conf, has_token), OMIT),
-    FIELD(token_file, YAML_T_STR, OMIT),
-    TEMPLATED(channel),
-    TEMPLATED(message_text),
-    TEMPLATED(color),
-    TEMPLATED(title),
-    TEMPLATED(title_link),
-    TEMPLATED(text),
-    FIELD(fields, YAML_T_LIST, .sub = &FIELD_YAML,
+    FIELD(rocketchat_conf, api_url, YAML_T_CUSTOM, YAML_URL, OMIT),
+    FIELD(rocketchat_conf, token_id, YAML_T_SECRET, YAML_SEEN(struct rocketchat_conf, has_token_id),
+          OMIT),
+    OPTIONAL_TEXT(rocketchat_conf, token_id_file),
+    FIELD(rocketchat_conf, token, YAML_T_SECRET, YAML_SEEN(struct rocketchat_conf, has_token),
+          OMIT),
+    OPTIONAL_TEXT(rocketchat_conf, token_file),
+    TEMPLATED(rocketchat_conf, channel),
+    TEMPLATED(rocketchat_conf, message_text),
+    TEMPLATED(rocketchat_conf, color),
+    TEMPLATED(rocketchat_conf, title),
+    TEMPLATED(rocketchat_conf, title_link),
+    TEMPLATED(rocketchat_conf, text),
+    FIELD(rocketchat_conf, fields, YAML_T_LIST, .sub = &FIELD_YAML,
           .go_type = "[]*rocketchat.RocketchatAttachmentField", OMIT, TEMPLATE),
-    YAML_FIELD(struct rocketchat_conf, short_fields, "short_fields", YAML_T_BOOL),
-    TEMPLATED(emoji),
-    TEMPLATED(icon_url),
-    TEMPLATED(image_url),
-    TEMPLATED(thumb_url),
-    YAML_FIELD(struct rocketchat_conf, link_names, "link_names", YAML_T_BOOL),
-    FIELD(actions, YAML_T_LIST, .sub = &ACTION_YAML,
+    FIELD(rocketchat_conf, short_fields, YAML_T_BOOL),
+    TEMPLATED(rocketchat_conf, emoji),
+    TEMPLATED(rocketchat_conf, icon_url),
+    TEMPLATED(rocketchat_conf, image_url),
+    TEMPLATED(rocketchat_conf, thumb_url),
+    FIELD(rocketchat_conf, link_names, YAML_T_BOOL),
+    FIELD(rocketchat_conf, actions, YAML_T_LIST, .sub = &ACTION_YAML,
           .go_type = "[]*rocketchat.RocketchatAttachmentAction", OMIT, TEMPLATE),
     {0},
 };
-const struct yaml_struct ROCKETCHAT_YAML = {.type_name = "rocketchat.plain",
-                                            .bytes = sizeof(struct rocketchat_conf),
-                                            .fields = FIELDS,
-                                            .set_defaults = set_defaults,
-                                            .check = check};
+const struct yaml_struct ROCKETCHAT_YAML = TABLE(rocketchat_conf, "rocketchat.plain", FIELDS,
+                                                 .set_defaults = set_defaults, .check = check);
 
 const struct receiver_kind RECEIVER_ROCKETCHAT = {
     .ops = &ROCKETCHAT_OPS,

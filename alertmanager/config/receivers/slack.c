@@ -2,6 +2,7 @@
 #include "notify/integrations/slack.h"
 
 #include "alertmanager/config/receivers/chat.h"
+#include "alertmanager/config/tables.h"
 #include "notify/integrations/common/chat.h"
 #include "notify/integrations/slack_blocks.h"
 
@@ -132,10 +133,8 @@ static bool inherit(struct yaml_binder *b, const struct config_global *g, void *
     struct slack_conf *c = conf;
     const struct http_conf *own = c->base.written_http;
     const struct http_conf *http = own ? own : g->http;
-    if (!c->app_url.is_set)
-        c->app_url = g->slack_app_url;
-    if (!c->app_url.is_set)
-        return yaml_fail(b, "no global Slack App URL set");
+    if (!inherit_url(b, &c->app_url, g->slack_app_url, "Slack App"))
+        return false;
     if (!has_token(c) && !has_url(c) && !(own && own->authorization)) {
         c->app_token = g->slack_app_token;
         c->app_token_file = g->slack_app_token_file;
@@ -157,88 +156,75 @@ static bool inherit(struct yaml_binder *b, const struct config_global *g, void *
 
 // ---- the tables --------------------------------------------------------------------------------
 
-#define TEXT(struct_, member) YAML_FIELD(struct struct_, member, #member, YAML_T_STR, OMIT)
-
 static const struct yaml_field FIELD_FIELDS[] = {
-    TEXT(chat_field, title),
-    TEXT(chat_field, value),
+    OPTIONAL_TEXT(chat_field, title),
+    OPTIONAL_TEXT(chat_field, value),
     YAML_FIELD(struct chat_field, is_short, "short", YAML_T_CUSTOM, YAML_OPT_BOOL, OMIT),
     {0},
 };
-static const struct yaml_struct FIELD_YAML = {
-    .type_name = "config.plain", .bytes = sizeof(struct chat_field), .fields = FIELD_FIELDS};
+static const struct yaml_struct FIELD_YAML = TABLE(chat_field, "config.plain", FIELD_FIELDS);
 
 static const struct yaml_field CONFIRMATION_FIELDS[] = {
-    TEXT(slack_confirmation, text),
-    TEXT(slack_confirmation, title),
-    TEXT(slack_confirmation, ok_text),
-    TEXT(slack_confirmation, dismiss_text),
+    OPTIONAL_TEXT(slack_confirmation, text),
+    OPTIONAL_TEXT(slack_confirmation, title),
+    OPTIONAL_TEXT(slack_confirmation, ok_text),
+    OPTIONAL_TEXT(slack_confirmation, dismiss_text),
     {0},
 };
-static const struct yaml_struct CONFIRMATION_YAML = {.type_name = "config.plain",
-                                                     .bytes = sizeof(struct slack_confirmation),
-                                                     .fields = CONFIRMATION_FIELDS,
-                                                     .check = check_confirmation};
+static const struct yaml_struct CONFIRMATION_YAML =
+    TABLE(slack_confirmation, "config.plain", CONFIRMATION_FIELDS, .check = check_confirmation);
 
 static const struct yaml_field ACTION_FIELDS[] = {
-    TEXT(slack_action, type),
-    TEXT(slack_action, text),
-    TEXT(slack_action, url),
-    TEXT(slack_action, style),
-    TEXT(slack_action, name),
-    TEXT(slack_action, value),
-    YAML_FIELD(struct slack_action, confirm, "confirm", YAML_T_PTR, .sub = &CONFIRMATION_YAML,
-               OMIT),
+    OPTIONAL_TEXT(slack_action, type),
+    OPTIONAL_TEXT(slack_action, text),
+    OPTIONAL_TEXT(slack_action, url),
+    OPTIONAL_TEXT(slack_action, style),
+    OPTIONAL_TEXT(slack_action, name),
+    OPTIONAL_TEXT(slack_action, value),
+    FIELD(slack_action, confirm, YAML_T_PTR, .sub = &CONFIRMATION_YAML, OMIT),
     {0},
 };
-static const struct yaml_struct ACTION_YAML = {
-    .type_name = "config.plain", .bytes = sizeof(struct slack_action), .fields = ACTION_FIELDS};
-
-#define FIELD(member, type, ...) YAML_FIELD(struct slack_conf, member, #member, type, __VA_ARGS__)
-#define TEMPLATED(member)        FIELD(member, YAML_T_STR, OMIT, TEMPLATE)
-#define FLAG(member)             YAML_FIELD(struct slack_conf, member, #member, YAML_T_BOOL)
+static const struct yaml_struct ACTION_YAML = TABLE(slack_action, "config.plain", ACTION_FIELDS);
 
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(slack_conf),
     HTTP_CONFIG(slack_conf),
-    FIELD(api_url, YAML_T_CUSTOM, YAML_SECRET_URL, OMIT),
-    FIELD(api_url_file, YAML_T_STR, OMIT),
-    FIELD(app_token, YAML_T_SECRET, OMIT),
-    FIELD(app_token_file, YAML_T_STR, OMIT),
-    FIELD(app_url, YAML_T_CUSTOM, YAML_URL, OMIT),
-    TEMPLATED(channel),
-    TEMPLATED(username),
-    TEMPLATED(color),
-    TEMPLATED(title),
-    TEMPLATED(title_link),
-    TEMPLATED(pretext),
-    TEMPLATED(text),
-    TEMPLATED(message_text),
-    FIELD(fields, YAML_T_LIST, .sub = &FIELD_YAML, .go_type = "[]*config.SlackField", OMIT,
+    FIELD(slack_conf, api_url, YAML_T_CUSTOM, YAML_SECRET_URL, OMIT),
+    OPTIONAL_TEXT(slack_conf, api_url_file),
+    FIELD(slack_conf, app_token, YAML_T_SECRET, OMIT),
+    OPTIONAL_TEXT(slack_conf, app_token_file),
+    FIELD(slack_conf, app_url, YAML_T_CUSTOM, YAML_URL, OMIT),
+    TEMPLATED(slack_conf, channel),
+    TEMPLATED(slack_conf, username),
+    TEMPLATED(slack_conf, color),
+    TEMPLATED(slack_conf, title),
+    TEMPLATED(slack_conf, title_link),
+    TEMPLATED(slack_conf, pretext),
+    TEMPLATED(slack_conf, text),
+    TEMPLATED(slack_conf, message_text),
+    FIELD(slack_conf, fields, YAML_T_LIST, .sub = &FIELD_YAML, .go_type = "[]*config.SlackField",
+          OMIT, TEMPLATE),
+    FIELD(slack_conf, short_fields, YAML_T_BOOL),
+    TEMPLATED(slack_conf, footer),
+    TEMPLATED(slack_conf, fallback),
+    TEMPLATED(slack_conf, callback_id),
+    TEMPLATED(slack_conf, icon_emoji),
+    TEMPLATED(slack_conf, icon_url),
+    TEMPLATED(slack_conf, image_url),
+    TEMPLATED(slack_conf, thumb_url),
+    FIELD(slack_conf, link_names, YAML_T_BOOL),
+    FIELD(slack_conf, mrkdwn_in, YAML_T_STRS, OMIT),
+    FIELD(slack_conf, actions, YAML_T_LIST, .sub = &ACTION_YAML, .go_type = "[]*config.SlackAction",
+          OMIT, TEMPLATE),
+    FIELD(slack_conf, blocks, YAML_T_CUSTOM, .bind = bind_blocks, .print = print_value_map, OMIT,
           TEMPLATE),
-    FLAG(short_fields),
-    TEMPLATED(footer),
-    TEMPLATED(fallback),
-    TEMPLATED(callback_id),
-    TEMPLATED(icon_emoji),
-    TEMPLATED(icon_url),
-    TEMPLATED(image_url),
-    TEMPLATED(thumb_url),
-    FLAG(link_names),
-    FIELD(mrkdwn_in, YAML_T_STRS, OMIT),
-    FIELD(actions, YAML_T_LIST, .sub = &ACTION_YAML, .go_type = "[]*config.SlackAction", OMIT,
-          TEMPLATE),
-    FIELD(blocks, YAML_T_CUSTOM, .bind = bind_blocks, .print = print_value_map, OMIT, TEMPLATE),
-    FLAG(update_message),
-    FIELD(post_updates_to_thread, YAML_T_BOOL, OMIT),
+    FIELD(slack_conf, update_message, YAML_T_BOOL),
+    FIELD(slack_conf, post_updates_to_thread, YAML_T_BOOL, OMIT),
     REQUEST_TIMEOUT(slack_conf),
     {0},
 };
-const struct yaml_struct SLACK_YAML = {.type_name = "config.plain",
-                                       .bytes = sizeof(struct slack_conf),
-                                       .fields = FIELDS,
-                                       .set_defaults = set_defaults,
-                                       .check = check};
+const struct yaml_struct SLACK_YAML =
+    TABLE(slack_conf, "config.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
 static bool may_use_web_api(const void *conf)
 {
@@ -249,7 +235,7 @@ static bool may_use_web_api(const void *conf)
 static struct receiver_server server(const void *conf)
 {
     const struct slack_conf *c = conf;
-    if (c->app_token.n || c->app_token_file.n)
+    if (has_token(c))
         return (struct receiver_server){.url = c->app_url.text};
     return (struct receiver_server){.url = c->api_url.text, .url_file = c->api_url_file};
 }

@@ -16,23 +16,19 @@ static bool check_sigv4(struct yaml_binder *b, UNUSED const struct yaml_node *no
     return true;
 }
 
-#define SIGV4_FIELD(member, type) YAML_FIELD(struct sns_sigv4, member, #member, type, OMIT)
-
 static const struct yaml_field SIGV4_FIELDS[] = {
-    SIGV4_FIELD(region, YAML_T_STR),
-    SIGV4_FIELD(access_key, YAML_T_STR),
-    SIGV4_FIELD(secret_key, YAML_T_SECRET),
-    SIGV4_FIELD(profile, YAML_T_STR),
-    SIGV4_FIELD(role_arn, YAML_T_STR),
-    SIGV4_FIELD(external_id, YAML_T_STR),
-    SIGV4_FIELD(use_fips_sts_endpoint, YAML_T_BOOL),
-    SIGV4_FIELD(service_name, YAML_T_STR),
+    OPTIONAL_TEXT(sns_sigv4, region),
+    OPTIONAL_TEXT(sns_sigv4, access_key),
+    FIELD(sns_sigv4, secret_key, YAML_T_SECRET, OMIT),
+    OPTIONAL_TEXT(sns_sigv4, profile),
+    OPTIONAL_TEXT(sns_sigv4, role_arn),
+    OPTIONAL_TEXT(sns_sigv4, external_id),
+    FIELD(sns_sigv4, use_fips_sts_endpoint, YAML_T_BOOL, OMIT),
+    OPTIONAL_TEXT(sns_sigv4, service_name),
     {0},
 };
-static const struct yaml_struct SIGV4_YAML = {.type_name = "sigv4.plain",
-                                              .bytes = sizeof(struct sns_sigv4),
-                                              .fields = SIGV4_FIELDS,
-                                              .check = check_sigv4};
+static const struct yaml_struct SIGV4_YAML =
+    TABLE(sns_sigv4, "sigv4.plain", SIGV4_FIELDS, .check = check_sigv4);
 
 // ---- the integration ---------------------------------------------------------------------------
 
@@ -53,28 +49,22 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
                                   "for SNS config");
 }
 
-#define FIELD(member, type, ...) YAML_FIELD(struct sns_conf, member, #member, type, __VA_ARGS__)
-#define TEXT(member)             FIELD(member, YAML_T_STR, OMIT, TEMPLATE)
-
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(sns_conf),
     HTTP_CONFIG(sns_conf),
-    FIELD(api_url, YAML_T_STR, OMIT, TEMPLATE, .print = yaml_print_url_text),
-    FIELD(sigv4, YAML_T_STRUCT, .sub = &SIGV4_YAML),
-    TEXT(topic_arn),
-    TEXT(phone_number),
-    TEXT(target_arn),
-    TEXT(subject),
-    TEXT(message),
-    FIELD(attributes, YAML_T_STR_MAP, OMIT, TEMPLATE),
-    FIELD(use_aws_http_client, YAML_T_BOOL, OMIT),
+    FIELD(sns_conf, api_url, YAML_T_STR, OMIT, TEMPLATE, .print = yaml_print_url_text),
+    FIELD(sns_conf, sigv4, YAML_T_STRUCT, .sub = &SIGV4_YAML),
+    TEMPLATED(sns_conf, topic_arn),
+    TEMPLATED(sns_conf, phone_number),
+    TEMPLATED(sns_conf, target_arn),
+    TEMPLATED(sns_conf, subject),
+    TEMPLATED(sns_conf, message),
+    FIELD(sns_conf, attributes, YAML_T_STR_MAP, OMIT, TEMPLATE),
+    FIELD(sns_conf, use_aws_http_client, YAML_T_BOOL, OMIT),
     {0},
 };
-const struct yaml_struct SNS_YAML = {.type_name = "sns.plain",
-                                     .bytes = sizeof(struct sns_conf),
-                                     .fields = FIELDS,
-                                     .set_defaults = set_defaults,
-                                     .check = check};
+const struct yaml_struct SNS_YAML =
+    TABLE(sns_conf, "sns.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
 static struct receiver_server server(const void *conf)
 {

@@ -11,12 +11,6 @@ static void set_defaults(UNUSED struct yaml_binder *b, void *to)
     c->parse_mode = S("HTML");
 }
 
-static bool is_parse_mode(str mode)
-{
-    return mode.n == 0 || str_eq(mode, S("Markdown")) || str_eq(mode, S("MarkdownV2")) ||
-           str_eq(mode, S("HTML"));
-}
-
 static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
     const struct telegram_conf *c = to;
@@ -26,7 +20,7 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
         return yaml_fail(b, "missing chat_id or chat_id_file on telegram_config");
     if (c->chat_id != 0 && c->chat_id_file.n > 0)
         return yaml_fail(b, "at most one of chat_id & chat_id_file must be configured");
-    return is_parse_mode(c->parse_mode) ||
+    return c->parse_mode.n == 0 || str_is_one_of(c->parse_mode, "HTML Markdown MarkdownV2") ||
            yaml_fail(b, "unknown parse_mode on telegram_config, choose HTML, MarkdownV2, Markdown, "
                         "or '' for plain text");
 }
@@ -34,42 +28,31 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
 static bool inherit(struct yaml_binder *b, const struct config_global *g, void *conf)
 {
     struct telegram_conf *c = conf;
-    if (!c->api_url.is_set)
-        c->api_url = g->telegram_api_url;
-    if (!c->api_url.is_set)
-        return yaml_fail(b, "no global Telegram URL set");
-    if (c->bot_token.n || c->bot_token_file.n)
-        return true;
-    c->bot_token = g->telegram_bot_token;
-    c->bot_token_file = g->telegram_bot_token_file;
-    return c->bot_token.n || c->bot_token_file.n ||
+    if (!inherit_url(b, &c->api_url, g->telegram_api_url, "Telegram"))
+        return false;
+    return inherit_secret(&c->bot_token, &c->bot_token_file, g->telegram_bot_token,
+                          g->telegram_bot_token_file) ||
            yaml_fail(b, "missing bot_token or bot_token_file on telegram_config");
 }
-
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct telegram_conf, member, #member, type, __VA_ARGS__)
 
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(telegram_conf),
     HTTP_CONFIG(telegram_conf),
-    FIELD(api_url, YAML_T_CUSTOM, YAML_URL),
-    FIELD(bot_token, YAML_T_SECRET, OMIT),
-    FIELD(bot_token_file, YAML_T_STR, OMIT),
-    FIELD(chat_id, YAML_T_INT, .go_type = "int64", OMIT),
-    FIELD(chat_id_file, YAML_T_STR, OMIT),
-    FIELD(message_thread_id, YAML_T_INT, OMIT),
+    FIELD(telegram_conf, api_url, YAML_T_CUSTOM, YAML_URL),
+    FIELD(telegram_conf, bot_token, YAML_T_SECRET, OMIT),
+    OPTIONAL_TEXT(telegram_conf, bot_token_file),
+    FIELD(telegram_conf, chat_id, YAML_T_INT, .go_type = "int64", OMIT),
+    OPTIONAL_TEXT(telegram_conf, chat_id_file),
+    FIELD(telegram_conf, message_thread_id, YAML_T_INT, OMIT),
     // field_check.c treats `message` as HTML if parse_mode says so.
-    FIELD(message, YAML_T_STR, OMIT, TEMPLATE),
-    FIELD(disable_notifications, YAML_T_BOOL, OMIT),
-    FIELD(parse_mode, YAML_T_STR, OMIT),
+    TEMPLATED(telegram_conf, message),
+    FIELD(telegram_conf, disable_notifications, YAML_T_BOOL, OMIT),
+    OPTIONAL_TEXT(telegram_conf, parse_mode),
     REQUEST_TIMEOUT(telegram_conf),
     {0},
 };
-const struct yaml_struct TELEGRAM_YAML = {.type_name = "telegram.plain",
-                                          .bytes = sizeof(struct telegram_conf),
-                                          .fields = FIELDS,
-                                          .set_defaults = set_defaults,
-                                          .check = check};
+const struct yaml_struct TELEGRAM_YAML =
+    TABLE(telegram_conf, "telegram.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
 static struct receiver_server server(const void *conf)
 {

@@ -4,12 +4,21 @@
 #include "base/text/gotpl/gotpl.h"
 #include "base/text/unicode.h"
 
-void inherit_secret(str *to, str *to_file, str global, str global_file)
+bool inherit_secret(str *to, str *to_file, str global, str global_file)
 {
-    if (to->n || to_file->n)
-        return;
-    *to = global;
-    *to_file = global_file;
+    if (to->n == 0 && to_file->n == 0) {
+        *to = global;
+        *to_file = global_file;
+    }
+    return to->n || to_file->n;
+}
+
+bool inherit_url(struct yaml_binder *b, struct yaml_url *to, struct yaml_url global,
+                 const char *service)
+{
+    if (!to->is_set)
+        *to = global;
+    return to->is_set || yaml_fail(b, "no global %s URL set", service);
 }
 
 // ---- mappings with arbitrary values -------------------------------------------------------------

@@ -41,38 +41,30 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
 static bool inherit(struct yaml_binder *b, const struct config_global *g, void *conf)
 {
     struct victorops_conf *c = conf;
-    if (!c->api_url.is_set)
-        c->api_url = g->victorops_api_url;
-    if (!c->api_url.is_set)
-        return yaml_fail(b, "no global VictorOps URL set");
+    if (!inherit_url(b, &c->api_url, g->victorops_api_url, "VictorOps"))
+        return false;
     c->api_url.text = endpoint_with_slash(c->api_url.text, b->mem);
-    inherit_secret(&c->api_key, &c->api_key_file, g->victorops_api_key, g->victorops_api_key_file);
-    return c->api_key.n || c->api_key_file.n || yaml_fail(b, "no global VictorOps API Key set");
+    return inherit_secret(&c->api_key, &c->api_key_file, g->victorops_api_key,
+                          g->victorops_api_key_file) ||
+           yaml_fail(b, "no global VictorOps API Key set");
 }
-
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct victorops_conf, member, #member, type, __VA_ARGS__)
-#define TEXT(member) FIELD(member, YAML_T_STR, TEMPLATE)
 
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(victorops_conf),
     HTTP_CONFIG(victorops_conf),
-    FIELD(api_key, YAML_T_SECRET, OMIT),
-    FIELD(api_key_file, YAML_T_STR, OMIT),
-    FIELD(api_url, YAML_T_CUSTOM, YAML_URL),
-    TEXT(routing_key),
-    TEXT(message_type),
-    TEXT(state_message),
-    TEXT(entity_display_name),
-    TEXT(monitoring_tool),
-    FIELD(custom_fields, YAML_T_STR_MAP, OMIT, TEMPLATE),
+    FIELD(victorops_conf, api_key, YAML_T_SECRET, OMIT),
+    OPTIONAL_TEXT(victorops_conf, api_key_file),
+    FIELD(victorops_conf, api_url, YAML_T_CUSTOM, YAML_URL),
+    FIELD(victorops_conf, routing_key, YAML_T_STR, TEMPLATE),
+    FIELD(victorops_conf, message_type, YAML_T_STR, TEMPLATE),
+    FIELD(victorops_conf, state_message, YAML_T_STR, TEMPLATE),
+    FIELD(victorops_conf, entity_display_name, YAML_T_STR, TEMPLATE),
+    FIELD(victorops_conf, monitoring_tool, YAML_T_STR, TEMPLATE),
+    FIELD(victorops_conf, custom_fields, YAML_T_STR_MAP, OMIT, TEMPLATE),
     {0},
 };
-const struct yaml_struct VICTOROPS_YAML = {.type_name = "config.plain",
-                                           .bytes = sizeof(struct victorops_conf),
-                                           .fields = FIELDS,
-                                           .set_defaults = set_defaults,
-                                           .check = check};
+const struct yaml_struct VICTOROPS_YAML =
+    TABLE(victorops_conf, "config.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
 const struct receiver_kind RECEIVER_VICTOROPS = {
     .ops = &VICTOROPS_OPS,

@@ -24,26 +24,19 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
 static bool inherit(struct yaml_binder *b, const struct config_global *g, void *conf)
 {
     struct webex_conf *c = conf;
-    if (!c->api_url.is_set)
-        c->api_url = g->webex_api_url;
-    return c->api_url.is_set || yaml_fail(b, "no global Webex URL set");
+    return inherit_url(b, &c->api_url, g->webex_api_url, "Webex");
 }
-
-#define FIELD(member, type, ...) YAML_FIELD(struct webex_conf, member, #member, type, __VA_ARGS__)
 
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(webex_conf),
     HTTP_CONFIG(webex_conf),
-    FIELD(api_url, YAML_T_CUSTOM, YAML_URL, OMIT),
-    FIELD(message, YAML_T_STR, OMIT, TEMPLATE),
-    FIELD(room_id, YAML_T_STR, TEMPLATE),
+    FIELD(webex_conf, api_url, YAML_T_CUSTOM, YAML_URL, OMIT),
+    TEMPLATED(webex_conf, message),
+    FIELD(webex_conf, room_id, YAML_T_STR, TEMPLATE),
     {0},
 };
-const struct yaml_struct WEBEX_YAML = {.type_name = "config.plain",
-                                       .bytes = sizeof(struct webex_conf),
-                                       .fields = FIELDS,
-                                       .set_defaults = set_defaults,
-                                       .check = check};
+const struct yaml_struct WEBEX_YAML =
+    TABLE(webex_conf, "config.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
 const struct receiver_kind RECEIVER_WEBEX = {
     .ops = &WEBEX_OPS,

@@ -35,16 +35,14 @@ static bool check_response(struct yaml_binder *b, UNUSED const struct yaml_node 
 }
 
 static const struct yaml_field RESPONSE_FIELDS[] = {
-    YAML_FIELD(struct webhook_response, field, "field", YAML_T_STR),
-    YAML_FIELD(struct webhook_response, success, "success", YAML_T_STRS),
-    YAML_FIELD(struct webhook_response, rate_limited, "rate_limited", YAML_T_STRS, OMIT),
-    YAML_FIELD(struct webhook_response, too_large, "too_large", YAML_T_STRS, OMIT),
+    FIELD(webhook_response, field, YAML_T_STR),
+    FIELD(webhook_response, success, YAML_T_STRS),
+    FIELD(webhook_response, rate_limited, YAML_T_STRS, OMIT),
+    FIELD(webhook_response, too_large, YAML_T_STRS, OMIT),
     {0},
 };
-static const struct yaml_struct RESPONSE_YAML = {.type_name = "webhook.Response",
-                                                 .bytes = sizeof(struct webhook_response),
-                                                 .fields = RESPONSE_FIELDS,
-                                                 .check = check_response};
+static const struct yaml_struct RESPONSE_YAML =
+    TABLE(webhook_response, "webhook.Response", RESPONSE_FIELDS, .check = check_response);
 
 static bool check_rate(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
@@ -58,15 +56,13 @@ static bool check_rate(struct yaml_binder *b, UNUSED const struct yaml_node *nod
 }
 
 static const struct yaml_field RATE_FIELDS[] = {
-    YAML_FIELD(struct notify_rate, requests, "requests", YAML_T_UINT),
-    YAML_FIELD(struct notify_rate, per, "per", YAML_T_CUSTOM, YAML_DUR_PROMETHEUS),
-    YAML_FIELD(struct notify_rate, burst, "burst", YAML_T_UINT),
+    FIELD(notify_rate, requests, YAML_T_UINT),
+    FIELD(notify_rate, per, YAML_T_CUSTOM, YAML_DUR_PROMETHEUS),
+    FIELD(notify_rate, burst, YAML_T_UINT),
     {0},
 };
-static const struct yaml_struct RATE_YAML = {.type_name = "webhook.RateLimit",
-                                             .bytes = sizeof(struct notify_rate),
-                                             .fields = RATE_FIELDS,
-                                             .check = check_rate};
+static const struct yaml_struct RATE_YAML =
+    TABLE(notify_rate, "webhook.RateLimit", RATE_FIELDS, .check = check_rate);
 
 static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
@@ -83,25 +79,22 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(webhook_conf),
     HTTP_CONFIG(webhook_conf),
-    YAML_FIELD(struct webhook_conf, url, "url", YAML_T_CUSTOM, .bind = bind_template_url,
-               .print = yaml_print_secret_url, .is_empty = yaml_url_is_empty, OMIT, TEMPLATE),
-    YAML_FIELD(struct webhook_conf, url_file, "url_file", YAML_T_STR),
-    YAML_FIELD(struct webhook_conf, max_alerts, "max_alerts", YAML_T_UINT),
+    FIELD(webhook_conf, url, YAML_T_CUSTOM, .bind = bind_template_url,
+          .print = yaml_print_secret_url, .is_empty = yaml_url_is_empty, OMIT, TEMPLATE),
+    FIELD(webhook_conf, url_file, YAML_T_STR),
+    FIELD(webhook_conf, max_alerts, YAML_T_UINT),
     REQUEST_TIMEOUT(webhook_conf),
-    YAML_FIELD(struct webhook_conf, payload, "payload", YAML_T_NODE, OMIT, TEMPLATE),
-    YAML_FIELD(struct webhook_conf, include_links, "include_links", YAML_T_BOOL, OMIT),
-    YAML_FIELD(struct webhook_conf, string_keys, "string_keys", YAML_T_STRS, OMIT),
-    YAML_FIELD(struct webhook_conf, method, "method", YAML_T_STR, OMIT),
-    YAML_FIELD(struct webhook_conf, response, "response", YAML_T_PTR, .sub = &RESPONSE_YAML, OMIT),
-    YAML_FIELD(struct webhook_conf, rate_limit, "rate_limit", YAML_T_PTR, .sub = &RATE_YAML, OMIT),
-    YAML_FIELD(struct webhook_conf, max_body_bytes, "max_body_bytes", YAML_T_UINT, OMIT),
+    FIELD(webhook_conf, payload, YAML_T_NODE, OMIT, TEMPLATE),
+    FIELD(webhook_conf, include_links, YAML_T_BOOL, OMIT),
+    FIELD(webhook_conf, string_keys, YAML_T_STRS, OMIT),
+    OPTIONAL_TEXT(webhook_conf, method),
+    FIELD(webhook_conf, response, YAML_T_PTR, .sub = &RESPONSE_YAML, OMIT),
+    FIELD(webhook_conf, rate_limit, YAML_T_PTR, .sub = &RATE_YAML, OMIT),
+    FIELD(webhook_conf, max_body_bytes, YAML_T_UINT, OMIT),
     {0},
 };
-const struct yaml_struct WEBHOOK_YAML = {.type_name = "webhook.plain",
-                                         .bytes = sizeof(struct webhook_conf),
-                                         .fields = FIELDS,
-                                         .set_defaults = receiver_defaults,
-                                         .check = check};
+const struct yaml_struct WEBHOOK_YAML =
+    TABLE(webhook_conf, "webhook.plain", FIELDS, .set_defaults = receiver_defaults, .check = check);
 
 const struct receiver_kind RECEIVER_WEBHOOK = {
     .ops = &WEBHOOK_OPS,

@@ -29,16 +29,11 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
 static bool inherit(struct yaml_binder *b, const struct config_global *g, void *conf)
 {
     struct wechat_conf *c = conf;
-    if (!c->api_url.is_set)
-        c->api_url = g->wechat_api_url;
-    if (!c->api_url.is_set)
-        return yaml_fail(b, "no global Wechat URL set");
+    if (!inherit_url(b, &c->api_url, g->wechat_api_url, "Wechat"))
+        return false;
     c->api_url.text = endpoint_with_slash(c->api_url.text, b->mem);
-    if (c->api_secret.n == 0 && c->api_secret_file.n == 0) {
-        c->api_secret = g->wechat_api_secret;
-        c->api_secret_file = g->wechat_api_secret_file;
-    }
-    if (c->api_secret.n == 0 && c->api_secret_file.n == 0)
+    if (!inherit_secret(&c->api_secret, &c->api_secret_file, g->wechat_api_secret,
+                        g->wechat_api_secret_file))
         return yaml_fail(b, "no global Wechat Api Secret set either inline or in a file");
     if (c->corp_id.n == 0)
         c->corp_id = g->wechat_api_corp_id;
@@ -48,30 +43,23 @@ static bool inherit(struct yaml_binder *b, const struct config_global *g, void *
     return true;
 }
 
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct wechat_conf, member, #member, type, OMIT, __VA_ARGS__)
-#define TEXT(member) FIELD(member, YAML_T_STR, TEMPLATE)
-
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(wechat_conf),
     HTTP_CONFIG(wechat_conf),
-    FIELD(api_secret, YAML_T_SECRET, TEMPLATE),
-    FIELD(api_secret_file, YAML_T_STR),
-    TEXT(corp_id),
-    TEXT(message),
-    FIELD(api_url, YAML_T_CUSTOM, YAML_URL),
-    TEXT(to_user),
-    TEXT(to_party),
-    TEXT(to_tag),
-    TEXT(agent_id),
-    FIELD(message_type, YAML_T_STR),
+    FIELD(wechat_conf, api_secret, YAML_T_SECRET, OMIT, TEMPLATE),
+    OPTIONAL_TEXT(wechat_conf, api_secret_file),
+    TEMPLATED(wechat_conf, corp_id),
+    TEMPLATED(wechat_conf, message),
+    FIELD(wechat_conf, api_url, YAML_T_CUSTOM, OMIT, YAML_URL),
+    TEMPLATED(wechat_conf, to_user),
+    TEMPLATED(wechat_conf, to_party),
+    TEMPLATED(wechat_conf, to_tag),
+    TEMPLATED(wechat_conf, agent_id),
+    OPTIONAL_TEXT(wechat_conf, message_type),
     {0},
 };
-const struct yaml_struct WECHAT_YAML = {.type_name = "config.plain",
-                                        .bytes = sizeof(struct wechat_conf),
-                                        .fields = FIELDS,
-                                        .set_defaults = set_defaults,
-                                        .check = check};
+const struct yaml_struct WECHAT_YAML =
+    TABLE(wechat_conf, "config.plain", FIELDS, .set_defaults = set_defaults, .check = check);
 
 static struct receiver_server server(const void *conf)
 {
