@@ -4,6 +4,7 @@
 #include "alertmanager/amtool/model.h"
 #include "base/env/env.h"
 #include "base/text/go/gofmt.h"
+#include "notify/json_members.h"
 
 static struct matcher_parser parser_of(struct amtool *t, str arg, bool is_logged)
 {
@@ -178,10 +179,8 @@ bool args_labels(struct amtool *t, const struct flag_strs *args, const char *com
 static void put_labels(struct json_writer *w, const char *name, const struct label_array *labels)
 {
     json_member_object(w, name);
-    for (size_t i = 0; i < labels->count; i++) {
-        json_put_key(w, labels->items[i].name);
-        json_put_str(w, labels->items[i].value);
-    }
+    for (size_t i = 0; i < labels->count; i++)
+        json_put_pair(w, labels->items[i].name, labels->items[i].value);
     json_object_end(w);
 }
 
@@ -198,9 +197,8 @@ static str alert_body(struct amtool *t, const struct label_array *labels,
     model_put_time(&w, span->end);
     json_put_key(&w, S("startsAt"));
     model_put_time(&w, span->start);
-    if (t->alert.generator_url.n) {
+    if (t->alert.generator_url.n)
         json_member_str(&w, "generatorURL", t->alert.generator_url);
-    }
     put_labels(&w, "labels", labels);
     json_object_end(&w);
     json_array_end(&w);

@@ -5,6 +5,7 @@
 #include "alertmanager/amtool/output.h"
 #include "alertmanager/amtool/route_tree.h"
 #include "alertmanager/config/diff/route_report.h"
+#include "notify/json_members.h"
 
 bool cmd_cluster_show(struct amtool *t, struct err *err)
 {
@@ -71,8 +72,7 @@ static bool test_routes_json(struct amtool *t, const struct config *config,
     route_match_with_fallbacks(config->route, labels, &routes);
     t->style = STYLE_TEXT;
     json_object_begin(&w);
-    json_put_key(&w, S("labels"));
-    json_put_labels(&w, labels);
+    json_member_labels(&w, "labels", labels);
     json_member_array(&w, "receivers");
     for (size_t i = 0; i < routes.count && !routes.items[i]->primary; i++)
         json_put_str(&w, routes.items[i]->receiver->name);

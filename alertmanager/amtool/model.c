@@ -4,6 +4,7 @@
 #include "alertmanager/api/schema_time.h"
 #include "base/core/alloc.h"
 #include "base/model/labels.h"
+#include "notify/json_members.h"
 
 #define TIME_LAYOUT S("2006-01-02T15:04:05.000Z07:00")
 
@@ -310,12 +311,7 @@ static void put_labels(struct json_writer *w, const json *v)
     json_each (item, v)
         labels[count++] = (struct label){json_key(item), json_str(item)};
     count = label_sort_unique(labels, count);
-    json_object_begin(w);
-    for (size_t i = 0; i < count; i++) {
-        json_put_key(w, labels[i].name);
-        json_put_str(w, labels[i].value);
-    }
-    json_object_end(w);
+    json_put_label_array(w, labels, count);
     arena_done(&mem);
 }
 

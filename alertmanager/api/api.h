@@ -15,6 +15,7 @@
 #include "base/text/json/json_writer.h"
 #include "base/text/regex/regex.h"
 #include "base/text/web/url.h"
+#include "notify/json_members.h"
 
 #define API_WORKER_BODY_BYTES   ((size_t)128 << 10) // a longer body is decoded by a worker
 #define API_DECODING_BYTES_FREE ((size_t)2 << 20)
@@ -191,14 +192,13 @@ bool api_query_has_status(const struct api_query *q, const struct api_alert_stat
 void json_put_api_alert(struct json_writer *w, struct am *am, const struct alert *a,
                         const struct config_receiver *const *receivers, size_t receiver_count,
                         const struct api_alert_status *status);
-void json_put_strs(struct json_writer *w, const str *items, size_t count);
-void json_put_fingerprint(struct json_writer *w, uint64_t fingerprint);
+// Writes a fingerprint or another hash as 16 hexadecimal digits.
+void json_member_fingerprint(struct json_writer *w, const char *key, uint64_t fingerprint);
 void json_put_ack_members(struct json_writer *w, const struct ack *ack); // into an open object
 void json_put_silence(struct json_writer *w, const struct silence *s, time_ns now);
 // Writes nothing unless `s`, which may be NULL, is a silence of the overlay.
 void json_member_overlay(struct json_writer *w, const struct silence *s);
 void json_put_decided(struct json_writer *w, struct cluster *cluster, const struct decided *d);
-void json_put_str_map(struct json_writer *w, const struct yaml_str_map *map);
 
 // ---- acknowledgements (api_acks.c) -------------------------------------------------------------
 

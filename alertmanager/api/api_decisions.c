@@ -168,8 +168,7 @@ void json_put_decided(struct json_writer *w, struct cluster *cluster, const stru
     buf_printf(&integration, "%.*s[%u]", STR(d->key.integration), d->key.idx);
     json_object_begin(w);
     json_member_str(w, "groupKey", d->key.group_key);
-    json_put_key(w, S("labels"));
-    json_put_labels(w, d->group_labels);
+    json_member_labels(w, "labels", d->group_labels);
     json_member_str(w, "receiver", d->key.receiver);
     json_member_str(w, "integration", buf_str(&integration));
     json_member_array(w, "decisions");

@@ -105,8 +105,7 @@ static void begin_group(struct json_writer *w)
 static void end_group(struct json_writer *w, const struct listed_group *g)
 {
     json_array_end(w);
-    json_put_key(w, S("labels"));
-    json_put_labels(w, g->labels);
+    json_member_labels(w, "labels", g->labels);
     json_member_object(w, "receiver");
     json_member_str(w, "name", g->route->receiver->name);
     json_object_end(w);

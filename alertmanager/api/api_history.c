@@ -202,8 +202,7 @@ static void put_members(struct json_writer *w, const struct history_item *item,
     json_member_array(w, "alerts");
     for (size_t i = 0; i < HISTORY_MEMBERS_SHOWN && history_members_next(&members, &m); i++) {
         json_object_begin(w);
-        json_put_key(w, S("fingerprint"));
-        json_put_fingerprint(w, m.fingerprint);
+        json_member_fingerprint(w, "fingerprint", m.fingerprint);
         json_member_str(w, "status", m.is_resolved ? S("resolved") : S("firing"));
         if (item->member_labels[i].n > 0) {
             json_put_key(w, S("labels"));
@@ -235,8 +234,7 @@ static void put_item(struct json_writer *w, struct web_request *r, const struct 
         put_time(w, OTHER_TIME_KEYS[e.kind], e.other_time);
     put_time(w, "deliveredAt", item->delivered_at);
     if (history_kind_is_of_alert(e.kind)) {
-        json_put_key(w, S("fingerprint"));
-        json_put_fingerprint(w, e.subject);
+        json_member_fingerprint(w, "fingerprint", e.subject);
         put_place(w, places);
     }
     if (e.members.n > 0)
@@ -504,8 +502,7 @@ static void put_resolutions(struct json_writer *w, const struct history_call *c)
         if (seen.count > LINK_NAMED_MAX)
             continue;
         json_object_begin(w);
-        json_put_key(w, S("id"));
-        json_put_fingerprint(w, e->subject);
+        json_member_fingerprint(w, "id", e->subject);
         json_put_key(w, S("labels"));
         history_labels_put_json(w, e->labels);
         json_member_u64(w, "resolvedAt", (uint64_t)MAX(e->time / DUR_MS(1), 0));

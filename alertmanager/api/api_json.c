@@ -14,29 +14,17 @@ void api_alert_status(struct am *am, const struct alert *a, time_ns now,
     silences_mutes(am->silences, a->labels, &ret->silenced_by);
 }
 
-void json_put_str_map(struct json_writer *w, const struct yaml_str_map *map)
-{
-    json_object_begin(w);
-    for (size_t i = 0; i < map->count; i++) {
-        json_put_key(w, map->items[i].key);
-        json_put_str(w, map->items[i].value);
-    }
-    json_object_end(w);
-}
-
-void json_put_strs(struct json_writer *w, const str *items, size_t count)
-{
-    json_array_begin(w);
-    for (size_t i = 0; i < count; i++)
-        json_put_str(w, items[i]);
-    json_array_end(w);
-}
-
-void json_put_fingerprint(struct json_writer *w, uint64_t fingerprint)
+static void json_put_fingerprint(struct json_writer *w, uint64_t fingerprint)
 {
     json_put_raw(w, S("\""));
     buf_put_hex64(w->out, fingerprint);
     buf_put_c(w->out, '"');
+}
+
+void json_member_fingerprint(struct json_writer *w, const char *key, uint64_t fingerprint)
+{
+    json_put_key(w, str_c(key));
+    json_put_fingerprint(w, fingerprint);
 }
 
 static void put_status(struct json_writer *w, const struct api_alert_status *s)
@@ -52,10 +40,8 @@ static void put_status(struct json_writer *w, const struct api_alert_status *s)
     if (s->inhibited_by)
         json_put_fingerprint(w, s->inhibited_by->labels->fingerprint);
     json_array_end(w);
-    json_put_key(w, S("mutedBy"));
-    json_put_strs(w, s->muted_by, s->muted_by_count);
-    json_put_key(w, S("silencedBy"));
-    json_put_strs(w, s->silenced_by.items, s->silenced_by.count);
+    json_member_strs(w, "mutedBy", s->muted_by, s->muted_by_count);
+    json_member_strs(w, "silencedBy", s->silenced_by.items, s->silenced_by.count);
     json_member_str(w, "state", S("suppressed"));
     json_object_end(w);
 }
@@ -89,8 +75,7 @@ void json_put_api_alert(struct json_writer *w, struct am *am, const struct alert
     enum json_escape outside = w->escape;
     w->escape = JSON_ESCAPE_HTML;
     json_object_begin(w);
-    json_put_key(w, S("annotations"));
-    json_put_labels(w, a->annotations);
+    json_member_labels(w, "annotations", a->annotations);
     json_put_next_key(w, "endsAt");
     json_put_time(w, a->ends_at.t, a->ends_at.offset_s);
     json_put_next_key(w, "fingerprint");
@@ -123,10 +108,8 @@ void json_put_api_alert(struct json_writer *w, struct am *am, const struct alert
 static void put_annotations(struct json_writer *w, const struct silence *s)
 {
     json_member_object(w, "annotations");
-    for (size_t i = 0; i < s->annotation_count; i++) {
-        json_put_key(w, s->annotations[i].key);
-        json_put_str(w, s->annotations[i].value);
-    }
+    for (size_t i = 0; i < s->annotation_count; i++)
+        json_put_pair(w, s->annotations[i].key, s->annotations[i].value);
     json_object_end(w);
 }
 

@@ -18,9 +18,8 @@ static void put_cluster(struct json_writer *w, struct cluster *c)
     size_t count = 0;
     const struct cluster_member *members = c ? cluster_members(c, &count) : NULL;
     json_object_begin(w);
-    if (c) {
+    if (c)
         json_member_str(w, "name", cluster_self_name(c));
-    }
     json_member_array(w, "peers");
     for (size_t i = 0; i < count; i++) {
         json_object_begin(w);
@@ -48,10 +47,8 @@ static void put_version(struct json_writer *w)
         {"goVersion", AM_TOOLCHAIN}, {"revision", TOCSIN_COMMIT},  {"version", AM_VERSION},
     };
     json_object_begin(w);
-    for (size_t i = 0; i < ARRAY_LEN(items); i++) {
-        json_put_key(w, str_c(items[i].key));
-        json_put_str(w, str_c(items[i].value));
-    }
+    for (size_t i = 0; i < ARRAY_LEN(items); i++)
+        json_put_pair(w, str_c(items[i].key), str_c(items[i].value));
     json_object_end(w);
 }
 
@@ -140,13 +137,11 @@ static void put_problem(struct json_writer *w, const struct health_problem *t)
     json_object_begin(w);
     json_member_str(w, "kind", health_problem_kind_str(t->kind));
     json_member_str(w, "name", t->name);
-    if (t->since != TIME_UNSET) {
+    if (t->since != TIME_UNSET)
         json_member_time(w, "since", t->since, 0);
-    }
     json_member_str(w, "meaning", t->meaning);
     json_member_nonempty(w, "error", t->error);
-    if (t->is_untried)
-        json_member_bool(w, "untried", true);
+    json_member_flag(w, "untried", t->is_untried);
     json_object_end(w);
 }
 

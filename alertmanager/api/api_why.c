@@ -212,7 +212,7 @@ static void put_answer(struct json_writer *w, const struct alert_answer *a, stru
     json_member_nonempty(w, "detail", a->detail);
     json_member_nonempty(w, "silencedBy", a->silence_id);
     if (a->inhibitor)
-        pages_put_hash(w, "inhibitedBy", a->inhibitor->labels->fingerprint);
+        json_member_fingerprint(w, "inhibitedBy", a->inhibitor->labels->fingerprint);
     if (a->since)
         json_member_time(w, "since", a->since, 0);
     if (a->until)
@@ -249,9 +249,8 @@ static void respond(void *owner)
             continue;
         extend_suppressions(c->r->am, item->alert, answers);
         json_object_begin(w);
-        pages_put_hash(w, "fingerprint", item->alert->labels->fingerprint);
-        json_put_key(w, S("labels"));
-        json_put_labels(w, item->alert->labels);
+        json_member_fingerprint(w, "fingerprint", item->alert->labels->fingerprint);
+        json_member_labels(w, "labels", item->alert->labels);
         if (places)
             json_member_place(w, &places[item - c->worst]);
         json_member_array(w, "destinations");

@@ -319,10 +319,8 @@ static void put_team(void *writer, const struct access_grant *grant)
     if (!(grant->included_roles & ACCESS_RESPONDER))
         return;
     json_object_begin(w);
-    for (size_t i = 0; i < grant->silences_need.count; i++) {
-        json_put_key(w, grant->silences_need.items[i].key);
-        json_put_str(w, grant->silences_need.items[i].value);
-    }
+    for (size_t i = 0; i < grant->silences_need.count; i++)
+        json_put_pair(w, grant->silences_need.items[i].key, grant->silences_need.items[i].value);
     json_object_end(w);
 }
 
@@ -331,18 +329,15 @@ void caller_put_json(const struct web_request *r, struct json_writer *w)
     json_member_str(w, "user", caller_name(r));
     if (!r->am->access)
         return;
-    json_put_key(w, S("access"));
-    json_object_begin(w);
+    json_member_object(w, "access");
     json_member_nonempty(w, "author", caller_author(r, S("")));
-    json_put_key(w, S("roles"));
-    json_array_begin(w);
+    json_member_array(w, "roles");
     for (unsigned role = ACCESS_VIEWER; role <= ACCESS_ADMIN; role <<= 1) {
         if (r->caller.roles & role)
             json_put_str(w, str_c(access_role_name(role)));
     }
     json_array_end(w);
-    json_put_key(w, S("teams"));
-    json_array_begin(w);
+    json_member_array(w, "teams");
     each_grant(r, put_team, w);
     json_array_end(w);
     json_object_end(w);

@@ -4,6 +4,7 @@
 #include "base/model/name_words.h"
 #include "base/model/severity.h"
 #include "base/text/codec/pb_writer.h"
+#include "notify/json_members.h"
 #include "notify/notify.h"
 #include "notify/truncate.h"
 
@@ -240,10 +241,8 @@ str history_labels_value(str labels, str name)
 void history_labels_put_json(struct json_writer *w, str labels)
 {
     json_object_begin(w);
-    for (struct label l; history_labels_next(&labels, &l);) {
-        json_put_key(w, l.name);
-        json_put_str(w, l.value);
-    }
+    for (struct label l; history_labels_next(&labels, &l);)
+        json_put_pair(w, l.name, l.value);
     json_object_end(w);
 }
 

@@ -40,8 +40,8 @@ static str avatar_url(struct notify_attempt *a)
     struct err err = ERR_INIT;
     if (conf->avatar_url.n == 0 || url_parse(conf->avatar_url, a->mem, &url, &err))
         return conf->avatar_url;
-    log_warn(&a->integration->context->env->log, "Bad avatar url",
-             LOG_STR("receiver", a->integration->receiver), LOG_ERR(&err));
+    log_warn(&attempt_env(a)->log, "Bad avatar url", LOG_STR("receiver", a->integration->receiver),
+             LOG_ERR(&err));
     return S("");
 }
 
@@ -84,14 +84,7 @@ static void discord_begin(struct notify_attempt *a)
 
     str url =
         attempt_secret(a, conf->webhook_url.text, conf->webhook_url_file, "read webhook_url_file");
-    if (attempt_failed(a))
-        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
-    else
-        attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
-                     on_response);
+    attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)}, on_response);
 }
 
-const struct integration_ops DISCORD_OPS = {.name = S_INIT("discord"),
-                                            .start = attempt_start,
-                                            .cancel = attempt_cancel,
-                                            .begin = discord_begin};
+const struct integration_ops DISCORD_OPS = {ATTEMPT_OPS("discord", discord_begin)};

@@ -5,15 +5,14 @@
 #include "notify/integrations/common/attempt.h"
 #include "notify/integrations/common/response.h"
 #include "notify/integrations/webhook.h"
+#include "notify/json_members.h"
 
 #define BODY_BYTES_MAX ((size_t)512 << 10)
 // Encoding of a body stops at this size. The body is then over the limit anyway, and is rebuilt
 // with one alert.
 #define MEASURED_BYTES_MAX (2 * BODY_BYTES_MAX)
 
-static const int RETRY_CODES[] = {429};
-static const struct retrier RETRIER = {
-    .retry_codes = RETRY_CODES, .retry_code_count = 1, .details = incidentio_details};
+static const struct retrier RETRIER = {.details = incidentio_details};
 
 // ---- the message -------------------------------------------------------------------------------
 
@@ -26,10 +25,9 @@ static void add_metadata(struct notify_attempt *a)
     struct buf member = {.mem = a->mem};
     struct json_writer w = {.out = &member, .needs_comma = true};
     json_member_object(&w, "metadata");
-    for (size_t i = 0; i < conf->metadata.count; i++) {
-        json_put_key(&w, conf->metadata.items[i].key);
-        json_put_str(&w, text_detail(&a->texts, "metadata", conf->metadata.items[i].value));
-    }
+    for (size_t i = 0; i < conf->metadata.count; i++)
+        json_put_pair(&w, conf->metadata.items[i].key,
+                      text_detail(&a->texts, "metadata", conf->metadata.items[i].value));
     json_object_end(&w);
     buf_insert(&a->body, str_find_last(buf_str(&a->body), '}'), buf_str(&member));
 }
@@ -44,7 +42,7 @@ static str encode(struct notify_attempt *a, const struct tpldata *data, uint64_t
 
 static void log_cut(struct notify_attempt *a, size_t before, size_t after)
 {
-    const struct log *log = &a->integration->context->env->log;
+    const struct log *log = &attempt_env(a)->log;
     bool is_fine = after <= BODY_BYTES_MAX;
     log_write(log, is_fine ? LOG_WARN : LOG_ERROR, LOG_WHERE,
               is_fine ? S("Truncated alert content due to incident.io payload size limit")
@@ -127,10 +125,7 @@ static void incidentio_begin(struct notify_attempt *a)
                  on_response);
 }
 
-const struct integration_ops INCIDENTIO_OPS = {.name = S_INIT("incidentio"),
-                                               .start = attempt_start,
-                                               .cancel = attempt_cancel,
-                                               .begin = incidentio_begin,
+const struct integration_ops INCIDENTIO_OPS = {ATTEMPT_OPS("incidentio", incidentio_begin),
                                                .has_no_text = true};
 
 // ---- responses ----------------------------------------------------------------------------------

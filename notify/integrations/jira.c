@@ -37,9 +37,6 @@
 static const struct backoff REFUSAL_BACKOFF = {
     .first = DUR_MS(500), .max = DUR_SECONDS(10), .growth_percent = 100, .above_percent = 50};
 
-static const int RETRY_CODES[] = {429};
-static const struct retrier RETRIER = {.retry_codes = RETRY_CODES, .retry_code_count = 1};
-
 struct conversation {
     struct attempt_request request; // the current one
     uint32_t refusal_count;         // of that request
@@ -64,12 +61,8 @@ struct conversation {
 static str find_memo(const struct notify_attempt *a)
 {
     uint64_t number;
-    for (size_t i = 0; i < a->message.memo_count; i++) {
-        const struct notify_memo *memo = &a->message.memos[i];
-        if (str_eq(memo->key, S(MEMO_ISSUE)) && str_to_u64(memo->value, &number))
-            return memo->value;
-    }
-    return S("");
+    str id = attempt_memo(a, MEMO_ISSUE);
+    return str_to_u64(id, &number) ? id : S("");
 }
 
 static void remember(struct notify_attempt *a, const json *issue)
@@ -96,7 +89,7 @@ static void search(struct notify_attempt *a, str known_id);
 
 static mono_ns now_of(const struct notify_attempt *a)
 {
-    return env_mono(a->integration->context->env);
+    return env_mono(attempt_env(a));
 }
 
 static bool may_index_lag(const struct notify_attempt *a)
@@ -183,7 +176,7 @@ static void send_current(struct notify_attempt *a)
 static bool wait_for_limit(struct notify_attempt *a, const struct http_response *response)
 {
     struct conversation *c = a->state;
-    struct env *env = a->integration->context->env;
+    struct env *env = attempt_env(a);
     dur_ns backoff = backoff_delay(&REFUSAL_BACKOFF, c->refusal_count++, env);
     dur_ns delay = MAX(backoff, notify_retry_after(response, env_now(env)));
     mono_ns at = now_of(a) + delay;
@@ -200,7 +193,7 @@ static void fail_in_pause(struct notify_attempt *a)
 {
     const struct conversation *c = a->state;
     attempt_retry_after(a, dur_to_seconds(c->resumes_at - now_of(a)));
-    attempt_judge(a, &RETRIER, &(struct http_response){.status = 429}, c->request.prefix);
+    attempt_judge(a, NULL, &(struct http_response){.status = 429}, c->request.prefix);
 }
 
 static void drain(struct notify_attempt *a)
@@ -233,7 +226,7 @@ static void on_response(struct notify_attempt *a, const struct http_response *re
     else if (c->on_success == on_myself || (response->status / 100 == 2 && c->on_success))
         c->on_success(a, response);
     else
-        attempt_judge(a, &RETRIER, response, c->request.prefix);
+        attempt_judge(a, NULL, response, c->request.prefix);
 }
 
 // on_success is NULL for the last request of the sequence.
@@ -390,7 +383,7 @@ static bool read_found(struct notify_attempt *a, const json *parsed)
     if (!read_issue(a, first))
         return false;
     if (json_count(issues) > 1)
-        log_warn(&a->integration->context->env->log,
+        log_warn(&attempt_env(a)->log,
                  "more than one issue matched, selecting the most recently resolved",
                  LOG_STR("receiver", a->integration->receiver), LOG_STR("selected_issue", c->key));
     return true;
@@ -402,7 +395,7 @@ static void on_myself(struct notify_attempt *a, const struct http_response *resp
 {
     bool is_refused = response->status == 401 && !str_contains(response->body, S("scope"));
     if (is_refused || response->status == 429 || response->status >= 500)
-        attempt_judge(a, &RETRIER, response, S(LOOK_UP));
+        attempt_judge(a, NULL, response, S(LOOK_UP));
     else
         attempt_succeed(a);
 }
@@ -533,8 +526,4 @@ static void jira_begin(struct notify_attempt *a)
         search(a, c->is_cloud ? find_memo(a) : S(""));
 }
 
-const struct integration_ops JIRA_OPS = {.name = S_INIT("jira"),
-                                         .start = attempt_start,
-                                         .cancel = attempt_cancel,
-                                         .drain = drain,
-                                         .begin = jira_begin};
+const struct integration_ops JIRA_OPS = {ATTEMPT_OPS("jira", jira_begin), .drain = drain};

@@ -6,6 +6,7 @@
 #include "notify/integrations/common/endpoint.h"
 #include "notify/integrations/common/payload.h"
 #include "notify/integrations/jira.h"
+#include "notify/json_members.h"
 #include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
@@ -166,10 +167,7 @@ static str json_of_labels(struct notify_attempt *a, const struct str_list *label
 {
     struct buf list = {.mem = a->mem};
     struct json_writer w = {.out = &list, .escape = JSON_ESCAPE_HTML};
-    json_array_begin(&w);
-    for (size_t i = 0; i < labels->count; i++)
-        json_put_str(&w, labels->items[i]);
-    json_array_end(&w);
+    json_put_strs(&w, labels->items, labels->count);
     return buf_str(&list);
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/core/utf8.h"
 #include "notify/integrations/common/chat.h"
+#include "notify/json_members.h"
 #include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
@@ -51,7 +52,7 @@ static void put_attachments(struct notify_attempt *a, struct json_writer *w)
 
 static void warn(struct notify_attempt *a, const char *message, str priority)
 {
-    log_write(&a->integration->context->env->log, LOG_WARN, LOG_WHERE, str_c(message),
+    log_write(&attempt_env(a)->log, LOG_WARN, LOG_WHERE, str_c(message),
               LOG_ATTRS(LOG_STR("receiver", a->integration->receiver),
                         LOG_STR("key", a->message.group->group_key),
                         LOG_STR("priority", priority)));
@@ -66,18 +67,10 @@ static str render_priority(struct notify_attempt *a, str text)
         return S("urgent");
     buf_put_lower(&lower, rendered);
     str priority = buf_str(&lower);
-    if (str_eq(priority, S("urgent")) || str_eq(priority, S("important")) ||
-        str_eq(priority, S("standard")))
+    if (str_is_one_of(priority, "urgent important standard"))
         return priority;
     warn(a, "Priority is set to standard due to invalid value", rendered);
     return S("standard");
-}
-
-static void put_flag(struct json_writer *w, const char *name, bool is_set)
-{
-    if (!is_set)
-        return;
-    json_member_bool(w, name, true);
 }
 
 // Mattermost supports acknowledgements only above the standard priority, and persistent
@@ -96,8 +89,8 @@ static void put_priority(struct notify_attempt *a, struct json_writer *w)
         warn(a, "PersistentNotifications is set to false due to priority is not urgent", priority);
     json_member_object(w, "priority");
     json_member_str(w, "priority", priority);
-    put_flag(w, "requested_ack", p->requested_ack && !is_standard);
-    put_flag(w, "persistent_notifications", p->persistent_notifications && is_urgent);
+    json_member_flag(w, "requested_ack", p->requested_ack && !is_standard);
+    json_member_flag(w, "persistent_notifications", p->persistent_notifications && is_urgent);
     json_object_end(w);
 }
 
@@ -115,13 +108,12 @@ static void put_props(struct notify_attempt *a, struct json_writer *w)
 
 static void put_message(struct notify_attempt *a, str channel)
 {
-    static const struct fit FIT = {
-        .max = TEXT_RUNES_MAX, .size_of = utf8_count, .cut = truncate_runes, .may_be_empty = true};
     const struct mattermost_conf *conf = a->integration->conf;
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
     if (conf->attachments.count)
-        json_member_nonempty(&w, "text", text_main_fit(&a->texts, "text", conf->own.text, &FIT));
+        json_member_nonempty(&w, "text",
+                             text_main_runes(&a->texts, "text", conf->own.text, TEXT_RUNES_MAX));
     json_member_nonempty(&w, "channel", channel);
     chat_put_decoration(a, &w, "username", conf->username);
     chat_put_decoration(a, &w, "icon_url", conf->icon_url);
@@ -135,8 +127,7 @@ static void put_message(struct notify_attempt *a, str channel)
 
 static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
-    static const struct retrier RETRIER = {0};
-    attempt_judge(a, &RETRIER, response, chat_where(a, *(const str *)a->state));
+    attempt_judge(a, NULL, response, chat_where(a, *(const str *)a->state));
 }
 
 static void mattermost_begin(struct notify_attempt *a)
@@ -150,14 +141,7 @@ static void mattermost_begin(struct notify_attempt *a)
     str url = attempt_secret(a, conf->webhook_url.text, conf->webhook_url_file, NULL);
     if (!attempt_failed(a) && url.n == 0)
         err_set(&a->err, ERR_INVALID, "webhook url missing");
-    if (attempt_failed(a))
-        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
-    else
-        attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
-                     on_response);
+    attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)}, on_response);
 }
 
-const struct integration_ops MATTERMOST_OPS = {.name = S_INIT("mattermost"),
-                                               .start = attempt_start,
-                                               .cancel = attempt_cancel,
-                                               .begin = mattermost_begin};
+const struct integration_ops MATTERMOST_OPS = {ATTEMPT_OPS("mattermost", mattermost_begin)};

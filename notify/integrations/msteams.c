@@ -33,7 +33,4 @@ static void msteams_begin(struct notify_attempt *a)
                                           .put = put_message});
 }
 
-const struct integration_ops MSTEAMS_OPS = {.name = S_INIT("msteams"),
-                                            .start = attempt_start,
-                                            .cancel = attempt_cancel,
-                                            .begin = msteams_begin};
+const struct integration_ops MSTEAMS_OPS = {ATTEMPT_OPS("msteams", msteams_begin)};

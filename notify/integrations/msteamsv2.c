@@ -48,8 +48,7 @@ static void put_message(struct notify_attempt *a, const struct teams_message *m,
     json_member_array(&w, "attachments");
     json_object_begin(&w);
     json_member_str(&w, "contentType", S("application/vnd.microsoft.card.adaptive"));
-    json_put_key(&w, S("contentUrl"));
-    json_put_null(&w);
+    json_member_raw(&w, "contentUrl", S("null"));
     json_put_key(&w, S("content"));
     put_card(a, &w, m->title, text);
     json_object_end(&w);
@@ -67,7 +66,4 @@ static void msteamsv2_begin(struct notify_attempt *a)
                                           .put = put_message});
 }
 
-const struct integration_ops MSTEAMSV2_OPS = {.name = S_INIT("msteamsv2"),
-                                              .start = attempt_start,
-                                              .cancel = attempt_cancel,
-                                              .begin = msteamsv2_begin};
+const struct integration_ops MSTEAMSV2_OPS = {ATTEMPT_OPS("msteamsv2", msteamsv2_begin)};

@@ -4,15 +4,13 @@
 #include "base/text/unicode.h"
 #include "notify/integrations/common/attempt.h"
 #include "notify/integrations/common/endpoint.h"
+#include "notify/json_members.h"
 #include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
 #define MESSAGE_RUNES_MAX     130
 #define DESCRIPTION_RUNES_MAX 15000
 #define REQUESTS_MAX          3
-
-static const int RETRY_CODES[] = {429};
-static const struct retrier RETRIER = {.retry_codes = RETRY_CODES, .retry_code_count = 1};
 
 // The requests of an attempt, which are all built before the first is sent. A failed request ends
 // the attempt, and the next attempt starts with the first one again.
@@ -26,25 +24,17 @@ struct plan {
 
 // ---- parts of a message ------------------------------------------------------------------------
 
-static str next_piece(str *list) // takes the next comma-separated item
-{
-    str piece;
-    str_cut(*list, ',', &piece, list);
-    return piece;
-}
-
 static void put_list_given(struct notify_attempt *a, struct json_writer *w, const char *key,
                            str text)
 {
     str list = str_trim_unicode(text_detail(&a->texts, key, text));
     bool is_open = false;
-    while (list.n) {
-        str piece = next_piece(&list);
+    for (str piece; list.n;) {
+        str_cut(list, ',', &piece, &list);
         if (piece.n == 0)
             continue;
-        if (!is_open) {
+        if (!is_open)
             json_member_array(w, key);
-        }
         is_open = true;
         json_put_str(w, piece);
     }
@@ -62,9 +52,9 @@ static void put_details(struct notify_attempt *a, struct json_writer *w)
         int order = i == own->count      ? 1
                     : k == common->count ? -1
                                          : str_cmp(own->items[i].key, common->items[k].name);
-        json_put_key(w, order <= 0 ? own->items[i].key : common->items[k].name);
-        json_put_str(w, order <= 0 ? text_detail(&a->texts, "details", own->items[i].value)
-                                   : common->items[k].value);
+        json_put_pair(w, order <= 0 ? own->items[i].key : common->items[k].name,
+                      order <= 0 ? text_detail(&a->texts, "details", own->items[i].value)
+                                 : common->items[k].value);
         i += order <= 0;
         k += order >= 0;
     }
@@ -86,8 +76,8 @@ static size_t put_teams(struct notify_attempt *a, struct json_writer *w, str nam
 {
     size_t count = 0;
     names = str_trim_unicode(names);
-    while (names.n) {
-        str name = next_piece(&names);
+    for (str name; names.n;) {
+        str_cut(names, ',', &name, &names);
         if (name.n == 0)
             continue;
         put_responder(
@@ -125,9 +115,8 @@ static void put_responders_given(struct notify_attempt *a, struct json_writer *w
         count += put_rendered_responder(
             a, &in_list, YAML_LIST_AT(&conf->responders, struct opsgenie_responder, i));
     json_array_end(&in_list);
-    if (count == 0)
-        return;
-    json_member_raw(w, "responders", buf_str(&list));
+    if (count > 0)
+        json_member_raw(w, "responders", buf_str(&list));
 }
 
 // ---- requests ----------------------------------------------------------------------------------
@@ -164,9 +153,7 @@ static str render_priority(struct notify_attempt *a)
 {
     const struct opsgenie_conf *conf = a->integration->conf;
     str priority = str_trim(text_detail(&a->texts, "priority", conf->priority));
-    bool is_known =
-        priority.n == 2 && priority.p[0] == 'P' && priority.p[1] >= '1' && priority.p[1] <= '5';
-    return is_known ? priority : S("");
+    return str_is_one_of(priority, "P1 P2 P3 P4 P5") ? priority : S("");
 }
 
 static void plan_create(struct notify_attempt *a, struct plan *p, str message, str description)
@@ -213,16 +200,13 @@ static void plan_note(struct notify_attempt *a, struct plan *p, str message, str
 
 static void plan_firing(struct notify_attempt *a, struct plan *p)
 {
-    static const struct fit FIT = {.max = DESCRIPTION_RUNES_MAX,
-                                   .size_of = utf8_count,
-                                   .cut = truncate_runes,
-                                   .may_be_empty = true};
     const struct opsgenie_conf *conf = a->integration->conf;
     str message = text_heading(&a->texts, "message", conf->message);
     if (str_trim_unicode(message).n == 0) // Opsgenie rejects an empty message
         message = text_plain_heading(&a->texts);
     message = attempt_truncate(a, message, MESSAGE_RUNES_MAX, "message");
-    str description = text_main_fit(&a->texts, "description", conf->description, &FIT);
+    str description =
+        text_main_runes(&a->texts, "description", conf->description, DESCRIPTION_RUNES_MAX);
     plan_create(a, p, message, description);
     if (!conf->update_alerts)
         return;
@@ -261,7 +245,7 @@ static void on_response(struct notify_attempt *a, const struct http_response *re
     if (response->status / 100 == 2 && p->next < p->count)
         send_next(a);
     else
-        attempt_judge(a, &RETRIER, response, S(""));
+        attempt_judge(a, NULL, response, S(""));
 }
 
 static void opsgenie_begin(struct notify_attempt *a)
@@ -290,7 +274,4 @@ static void opsgenie_begin(struct notify_attempt *a)
     send_next(a);
 }
 
-const struct integration_ops OPSGENIE_OPS = {.name = S_INIT("opsgenie"),
-                                             .start = attempt_start,
-                                             .cancel = attempt_cancel,
-                                             .begin = opsgenie_begin};
+const struct integration_ops OPSGENIE_OPS = {ATTEMPT_OPS("opsgenie", opsgenie_begin)};

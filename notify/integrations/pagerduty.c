@@ -13,11 +13,9 @@
 #define EVENT_BYTES_MAX       512000
 
 static const int V1_RETRY_CODES[] = {403}; // v1 uses 403 for rate limiting
-static const int V2_RETRY_CODES[] = {429};
 static const struct retrier V1_RETRIER = {
     .retry_codes = V1_RETRY_CODES, .retry_code_count = 1, .details = pagerduty_details};
-static const struct retrier V2_RETRIER = {
-    .retry_codes = V2_RETRY_CODES, .retry_code_count = 1, .details = pagerduty_details};
+static const struct retrier V2_RETRIER = {.details = pagerduty_details};
 
 // An event with its fields rendered. Members that hold JSON are empty if absent.
 struct event {
@@ -121,14 +119,13 @@ static void render_client(struct notify_attempt *a, struct event *e)
 
 static void put_raw_given(struct json_writer *w, const char *key, str value)
 {
-    if (value.n == 0)
-        return;
-    json_member_raw(w, key, value);
+    if (value.n)
+        json_member_raw(w, key, value);
 }
 
-static const char *event_type(const struct notify_attempt *a)
+static str event_type(const struct notify_attempt *a)
 {
-    return attempt_is_resolved(a) ? "resolve" : "trigger";
+    return attempt_is_resolved(a) ? S("resolve") : S("trigger");
 }
 
 typedef void put_event_fn(struct notify_attempt *a, const struct event *e);
@@ -139,12 +136,11 @@ static void put_v1(struct notify_attempt *a, const struct event *e)
     json_object_begin(&w);
     json_member_str(&w, "service_key", e->key);
     json_member_str(&w, "incident_key", attempt_group_hash(a));
-    json_member_str(&w, "event_type", str_c(event_type(a)));
+    json_member_str(&w, "event_type", event_type(a));
     json_member_nonempty(&w, "description", e->description);
     // Upstream sends these two fields of v2 to v1 as well.
     json_member_str(&w, "event_action", S(""));
-    json_put_key(&w, S("payload"));
-    json_put_null(&w);
+    json_member_raw(&w, "payload", S("null"));
     json_member_nonempty(&w, "client", e->client);
     json_member_nonempty(&w, "client_url", e->client_url);
     put_raw_given(&w, "details", e->details);
@@ -157,7 +153,7 @@ static void put_v2(struct notify_attempt *a, const struct event *e)
     json_object_begin(&w);
     json_member_str(&w, "routing_key", e->key);
     json_member_str(&w, "dedup_key", attempt_group_hash(a));
-    json_member_str(&w, "event_action", str_c(event_type(a)));
+    json_member_str(&w, "event_action", event_type(a));
     json_member_object(&w, "payload");
     json_member_str(&w, "summary", e->description);
     json_member_str(&w, "source", e->source);
@@ -174,26 +170,12 @@ static void put_v2(struct notify_attempt *a, const struct event *e)
     json_object_end(&w);
 }
 
-// Formats a size as upstream does, e.g. "513KB123B": each non-zero power of 1000, largest first.
-static str size_text(size_t bytes, struct arena *mem)
-{
-    static const char *const UNITS[] = {"B", "KB", "MB", "GB", "TB"};
-    str text = bytes ? S("") : S("0B");
-    for (size_t i = 0; bytes && i < ARRAY_LEN(UNITS); i++, bytes /= 1000) {
-        if (bytes % 1000)
-            text = arena_printf(mem, "%zu%s%.*s", bytes % 1000, UNITS[i], STR(text));
-    }
-    return text;
-}
-
 static void log_without_details(struct notify_attempt *a, size_t bytes)
 {
-    str message =
-        arena_printf(a->mem, "Truncated Details because message of size %.*s exceeds limit %.*s",
-                     STR(size_text(bytes, a->mem)), STR(size_text(EVENT_BYTES_MAX, a->mem)));
-    log_write(&a->integration->context->env->log, LOG_WARN, LOG_WHERE, message,
-              LOG_ATTRS(LOG_STR("receiver", a->integration->receiver),
-                        LOG_STR("group_key", a->message.group->group_key)));
+    log_warn(&attempt_env(a)->log, "Truncated Details because the message exceeds the limit",
+             LOG_STR("receiver", a->integration->receiver),
+             LOG_STR("group_key", a->message.group->group_key), LOG_INT("bytes", bytes),
+             LOG_INT("max_bytes", EVENT_BYTES_MAX));
 }
 
 // Among the default details, only a readable message has "alerts", and its size is bounded.
@@ -230,12 +212,6 @@ static void on_no_response(struct notify_attempt *a)
                  a->err.code == ERR_TIMEOUT ? FAILURE_DEADLINE : FAILURE_REQUEST);
 }
 
-static bool give_up(struct notify_attempt *a, enum notify_failure why) // always returns false
-{
-    attempt_fail(a, FAIL_PERMANENTLY, why);
-    return false;
-}
-
 static void send(struct notify_attempt *a, str url, str body, const char *failure,
                  attempt_response_fn *on_response)
 {
@@ -251,11 +227,6 @@ static void send(struct notify_attempt *a, str url, str body, const char *failur
                      .on_no_response = on_no_response,
                  },
                  on_response);
-}
-
-static str read_key(struct notify_attempt *a, str key, str file, const char *usage)
-{
-    return attempt_secret(a, key, key.n ? S("") : file, usage);
 }
 
 // This and the next two functions fall back to a default, because PagerDuty rejects an event
@@ -288,20 +259,6 @@ static str render_severity(struct notify_attempt *a)
     return S("error");
 }
 
-// Fails the attempt and returns false if a template has failed or the key rendered empty.
-static bool is_complete(struct notify_attempt *a, str key, const char *failure, const char *missing)
-{
-    if (attempt_failed(a)) {
-        err_wrap(&a->err, "%s", failure);
-        return give_up(a, FAILURE_TEMPLATE);
-    }
-    if (key.n == 0) {
-        err_set(&a->err, ERR_INVALID, "%s cannot be empty", missing);
-        return give_up(a, FAILURE_CONFIG);
-    }
-    return true;
-}
-
 static void on_v1_response(struct notify_attempt *a, const struct http_response *response)
 {
     struct notify_result verdict;
@@ -314,35 +271,14 @@ static void on_v1_response(struct notify_attempt *a, const struct http_response 
                      response->status == 403 ? FAILURE_RATE_LIMITED : verdict.failure);
 }
 
-static bool make_v1(struct notify_attempt *a, struct event *e)
-{
-    const struct pagerduty_conf *conf = a->integration->conf;
-    str key = read_key(a, conf->service_key, conf->service_key_file,
-                       "failed to read service key from file");
-    if (attempt_failed(a))
-        return give_up(a, FAILURE_FILE_READ);
-    e->description = render_description(a, "description");
-    e->key = attempt_render(a, key);
-    if (!attempt_is_resolved(a))
-        render_client(a, e);
-    return is_complete(a, e->key, "failed to template PagerDuty v1 message", "service key");
-}
-
 static void on_v2_response(struct notify_attempt *a, const struct http_response *response)
 {
     attempt_judge(a, &V2_RETRIER, response, S(""));
 }
 
-static bool make_v2(struct notify_attempt *a, struct event *e)
+static void render_v2(struct notify_attempt *a, struct event *e)
 {
     const struct pagerduty_conf *conf = a->integration->conf;
-    str key = read_key(a, conf->routing_key, conf->routing_key_file,
-                       "failed to read routing key from file");
-    if (attempt_failed(a))
-        return give_up(a, FAILURE_FILE_READ);
-    e->description = render_description(a, "summary");
-    e->key = attempt_render(a, key);
-    render_client(a, e);
     e->source = render_source(a);
     e->severity = render_severity(a);
     e->class = text_detail(&a->texts, "class", conf->class);
@@ -350,7 +286,6 @@ static bool make_v2(struct notify_attempt *a, struct event *e)
     e->group = text_detail(&a->texts, "group", conf->group);
     e->images = render_images(a);
     e->links = render_links(a);
-    return is_complete(a, e->key, "failed to template PagerDuty v2 message", "routing key");
 }
 
 static void pagerduty_begin(struct notify_attempt *a)
@@ -358,20 +293,38 @@ static void pagerduty_begin(struct notify_attempt *a)
     const struct pagerduty_conf *conf = a->integration->conf;
     bool is_v1 = conf->service_key.n || conf->service_key_file.n;
     struct event e = {.details = render_details(a)};
-    if (!(is_v1 ? make_v1(a, &e) : make_v2(a, &e)))
+    str key = is_v1 ? conf->service_key : conf->routing_key;
+    str file = is_v1 ? conf->service_key_file : conf->routing_key_file;
+    key = attempt_secret(a, key, file,
+                         is_v1 ? "failed to read service key from file"
+                               : "failed to read routing key from file");
+    if (attempt_failed(a)) {
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_FILE_READ);
         return;
-    if (is_v1)
+    }
+    e.description = render_description(a, is_v1 ? "description" : "summary");
+    e.key = attempt_render(a, key);
+    if (!is_v1 || !attempt_is_resolved(a))
+        render_client(a, &e);
+    if (!is_v1)
+        render_v2(a, &e);
+
+    if (attempt_failed(a)) {
+        err_wrap(&a->err, "failed to template PagerDuty v%d message", is_v1 ? 1 : 2);
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_TEMPLATE);
+    } else if (e.key.n == 0) {
+        err_set(&a->err, ERR_INVALID, "%s key cannot be empty", is_v1 ? "service" : "routing");
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_CONFIG);
+    } else if (is_v1) {
         send(a, S(V1_URL), encode(a, &e, put_v1), "failed to post message to PagerDuty v1",
              on_v1_response);
-    else
+    } else {
         send(a, conf->url.text, encode(a, &e, put_v2), "failed to post message to PagerDuty",
              on_v2_response);
+    }
 }
 
-const struct integration_ops PAGERDUTY_OPS = {.name = S_INIT("pagerduty"),
-                                              .start = attempt_start,
-                                              .cancel = attempt_cancel,
-                                              .begin = pagerduty_begin};
+const struct integration_ops PAGERDUTY_OPS = {ATTEMPT_OPS("pagerduty", pagerduty_begin)};
 
 // ---- responses ----------------------------------------------------------------------------------
 

@@ -141,10 +141,6 @@ static void pushover_begin(struct notify_attempt *a)
     str token = attempt_secret(a, conf->token, conf->token_file, "read token_file");
     str user_key = attempt_secret(a, conf->user_key, conf->user_key_file, "read user_key_file");
     str query = make_query(a, token, user_key);
-    if (attempt_failed(a)) {
-        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
-        return;
-    }
     attempt_send(a,
                  &(struct attempt_request){
                      .url = arena_printf(a->mem, PUSHOVER_URL "?%.*s", STR(query)),
@@ -166,9 +162,5 @@ static uint64_t sender_id(const struct integration *integration,
     return integration->connection;
 }
 
-const struct integration_ops PUSHOVER_OPS = {.name = S_INIT("pushover"),
-                                             .start = attempt_start,
-                                             .cancel = attempt_cancel,
-                                             .begin = pushover_begin,
-                                             .shape = shape,
-                                             .sender_id = sender_id};
+const struct integration_ops PUSHOVER_OPS = {ATTEMPT_OPS("pushover", pushover_begin),
+                                             .shape = shape, .sender_id = sender_id};

@@ -91,10 +91,9 @@ static void put_message(struct notify_attempt *a, str channel)
 // Rocket.Chat can also reject a message with a 2xx status, so the body is checked.
 static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
-    static const struct retrier RETRIER = {0};
     str where = chat_where(a, *(const str *)a->state);
     if (response->status / 100 != 2) {
-        attempt_judge(a, &RETRIER, response, where);
+        attempt_judge(a, NULL, response, where);
         return;
     }
     bool is_taken;
@@ -126,10 +125,6 @@ static void rocketchat_begin(struct notify_attempt *a)
         {S("X-Auth-Token"), token(a, conf->token, conf->token_file)},
         {S("X-User-Id"), token(a, conf->token_id, conf->token_id_file)},
     };
-    if (attempt_failed(a)) {
-        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
-        return;
-    }
     attempt_send(a,
                  &(struct attempt_request){
                      .url = endpoint_join(conf->api_url.text, S("api/v1/chat.postMessage"), a->mem),
@@ -141,7 +136,4 @@ static void rocketchat_begin(struct notify_attempt *a)
                  on_response);
 }
 
-const struct integration_ops ROCKETCHAT_OPS = {.name = S_INIT("rocketchat"),
-                                               .start = attempt_start,
-                                               .cancel = attempt_cancel,
-                                               .begin = rocketchat_begin};
+const struct integration_ops ROCKETCHAT_OPS = {ATTEMPT_OPS("rocketchat", rocketchat_begin)};

@@ -4,6 +4,7 @@
 #include "notify/integrations/common/chat.h"
 #include "notify/integrations/common/response.h"
 #include "notify/integrations/slack_blocks.h"
+#include "notify/json_members.h"
 #include "notify/templates/fit.h"
 
 #define TITLE_RUNES_MAX 1024
@@ -68,10 +69,7 @@ static void put_markup(struct json_writer *w, const struct str_list *configured)
     static const str USUAL[] = {S_INIT("fallback"), S_INIT("pretext"), S_INIT("text")};
     const str *names = configured->count ? configured->items : USUAL;
     size_t count = configured->count ? configured->count : ARRAY_LEN(USUAL);
-    json_member_array(w, "mrkdwn_in");
-    for (size_t i = 0; i < count; i++)
-        json_put_str(w, names[i]);
-    json_array_end(w);
+    json_member_strs(w, "mrkdwn_in", names, count);
 }
 
 static void put_attachment(struct notify_attempt *a, struct json_writer *w, bool has_content)
@@ -128,9 +126,7 @@ static void put_message(struct notify_attempt *a, const struct slack_message *m)
     chat_put_decoration(a, &w, "username", conf->username);
     chat_put_decoration(a, &w, "icon_emoji", conf->icon_emoji);
     chat_put_decoration(a, &w, "icon_url", conf->icon_url);
-    if (conf->link_names) {
-        json_member_bool(&w, "link_names", true);
-    }
+    json_member_flag(&w, "link_names", conf->link_names);
     if (conf->blocks)
         put_with_blocks(a, &w, m->way == SLACK_UPDATE);
     else
@@ -143,15 +139,6 @@ static void put_message(struct notify_attempt *a, const struct slack_message *m)
 static bool is_followed_up(const struct slack_conf *conf)
 {
     return conf->update_message || conf->post_updates_to_thread;
-}
-
-static str memo(const struct notify_attempt *a, str key)
-{
-    for (size_t i = 0; i < a->message.memo_count; i++) {
-        if (str_eq(a->message.memos[i].key, key))
-            return a->message.memos[i].value;
-    }
-    return S("");
 }
 
 static void remember(struct notify_attempt *a, str timestamp, str channel)
@@ -215,15 +202,12 @@ static void on_json(struct notify_attempt *a, str body)
     bool is_taken;
     str error;
     const json *v = chat_response(a, body, S("ok"), &is_taken, &error);
-    if (!v) {
+    if (!v)
         fail_at(a, FAIL_AND_RETRY, FAILURE_CLIENT);
-        return;
-    }
-    if (!is_taken) {
+    else if (!is_taken)
         on_rejection(a, error.n ? error : body);
-        return;
-    }
-    on_accepted(a, v);
+    else
+        on_accepted(a, v);
 }
 
 // Some chats accept Slack's format, but respond in their own. Rocket.Chat, for example, posts the
@@ -242,12 +226,11 @@ static bool is_accepted_by_other_chat(const json *v)
 
 static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
-    static const struct retrier RETRIER = {0};
     const struct slack_message *m = a->state;
     str type = http_header_find(response->headers, response->header_count, S("Content-Type"));
     const json *parsed = json_parse(response->body, false, a->mem, NULL);
     if (response->status / 100 != 2) {
-        attempt_judge(a, &RETRIER, response, chat_where(a, m->channel));
+        attempt_judge(a, NULL, response, chat_where(a, m->channel));
     } else if (is_accepted_by_other_chat(parsed)) {
         on_accepted(a, parsed);
     } else if (str_starts(type, S("application/json"))) {
@@ -296,10 +279,6 @@ static void deliver(struct notify_attempt *a, const struct slack_message *m)
     str token = attempt_secret(a, conf->app_token, conf->app_token_file, NULL);
     struct http_header authorization = {S("Authorization"),
                                         arena_printf(a->mem, "Bearer %.*s", STR(token))};
-    if (attempt_failed(a)) {
-        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
-        return;
-    }
     attempt_send(a,
                  &(struct attempt_request){
                      .url = url,
@@ -320,14 +299,14 @@ static void post(struct notify_attempt *a)
 
 static void reply(struct notify_attempt *a)
 {
-    deliver(a, &(struct slack_message){SLACK_REPLY, memo(a, S(MEMO_CHANNEL)),
-                                       memo(a, S(MEMO_TIMESTAMP))});
+    deliver(a, &(struct slack_message){SLACK_REPLY, attempt_memo(a, MEMO_CHANNEL),
+                                       attempt_memo(a, MEMO_TIMESTAMP)});
 }
 
 static void slack_begin(struct notify_attempt *a)
 {
     const struct slack_conf *conf = a->integration->conf;
-    str channel = memo(a, S(MEMO_CHANNEL)), timestamp = memo(a, S(MEMO_TIMESTAMP));
+    str channel = attempt_memo(a, MEMO_CHANNEL), timestamp = attempt_memo(a, MEMO_TIMESTAMP);
     if (!is_followed_up(conf) || channel.n == 0 || timestamp.n == 0)
         post(a);
     else if (conf->update_message)
@@ -336,7 +315,4 @@ static void slack_begin(struct notify_attempt *a)
         reply(a);
 }
 
-const struct integration_ops SLACK_OPS = {.name = S_INIT("slack"),
-                                          .start = attempt_start,
-                                          .cancel = attempt_cancel,
-                                          .begin = slack_begin};
+const struct integration_ops SLACK_OPS = {ATTEMPT_OPS("slack", slack_begin)};

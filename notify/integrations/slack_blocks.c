@@ -37,7 +37,7 @@ static const struct rule RULES[] = {
 };
 
 // An object is left out if one of these is configured and renders empty.
-static const char *const NEEDED[] = {"type", "text", "url", "image_url", "alt_text", "elements"};
+#define NEEDED "type text url image_url alt_text elements"
 
 // What a value's position says about it.
 struct value_context {
@@ -81,22 +81,19 @@ static bool is_url(str text, size_t bytes_max)
 
 static str render_string(const struct texts *t, str text, const struct rule *rule)
 {
-    const struct fit fit = {.max = rule ? rule->runes_max : STRING_RUNES_MAX,
-                            .size_of = utf8_count,
-                            .cut = truncate_runes,
-                            .may_be_empty = true};
+    size_t runes_max = rule ? rule->runes_max : STRING_RUNES_MAX;
     switch (rule ? rule->kind : DETAIL) {
     case MAIN:
-        return text_main_fit(t, FIELD, text, &fit);
+        return text_main_runes(t, FIELD, text, runes_max);
     case HEADING:
-        return cut(t, text_heading(t, FIELD, text), fit.max);
+        return cut(t, text_heading(t, FIELD, text), runes_max);
     case URL:
         text = str_trim(text_detail(t, FIELD, text));
-        return is_url(text, fit.max) ? text : S("");
+        return is_url(text, runes_max) ? text : S("");
     case DETAIL:
         break;
     }
-    return cut(t, text_detail(t, FIELD, text), fit.max);
+    return cut(t, text_detail(t, FIELD, text), runes_max);
 }
 
 // ---- values ------------------------------------------------------------------------------------
@@ -154,15 +151,6 @@ static struct value_context place_of(str type, str key, struct value_context obj
     return at;
 }
 
-static bool is_needed(str key)
-{
-    for (size_t i = 0; i < ARRAY_LEN(NEEDED); i++) {
-        if (str_eq(key, str_c(NEEDED[i])))
-            return true;
-    }
-    return false;
-}
-
 static str type_of(const struct yaml_node *object)
 {
     const struct yaml_node *type = yaml_get(object, S("type"));
@@ -181,7 +169,7 @@ static bool put_object(const struct texts *t, struct json_writer *w, const struc
         if (put_unless_empty(t, w, &key, m->value, place_of(type, key, at)))
             has_text = has_text || str_eq(key, S("text")) || str_eq(key, S("fields"));
         else
-            is_complete = is_complete && !is_needed(key);
+            is_complete = is_complete && !str_is_one_of(key, NEEDED);
     }
     // Without this, Slack turns a bare "@channel" into a mention.
     if (str_eq(type, S("mrkdwn")) && !yaml_get(v, S("verbatim")))

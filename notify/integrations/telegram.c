@@ -125,7 +125,7 @@ static bool follow_chat(struct notify_attempt *a, const json *parameters)
     str chat_id = arena_printf(a->mem, "%.0f", id);
     if (id == 0 || m->has_moved)
         return false;
-    log_warn(&a->integration->context->env->log, "The chat has a new id; configure it",
+    log_warn(&attempt_env(a)->log, "The chat has a new id; configure it",
              LOG_STR("receiver", a->integration->receiver), LOG_STR("chat_id", m->chat_id),
              LOG_STR("new", chat_id));
     m->chat_id = chat_id;
@@ -205,7 +205,4 @@ static void telegram_begin(struct notify_attempt *a)
         post(a);
 }
 
-const struct integration_ops TELEGRAM_OPS = {.name = S_INIT("telegram"),
-                                             .start = attempt_start,
-                                             .cancel = attempt_cancel,
-                                             .begin = telegram_begin};
+const struct integration_ops TELEGRAM_OPS = {ATTEMPT_OPS("telegram", telegram_begin)};

@@ -4,6 +4,7 @@
 #include "base/core/utf8.h"
 #include "notify/integrations/common/attempt.h"
 #include "notify/integrations/common/endpoint.h"
+#include "notify/json_members.h"
 #include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
@@ -15,9 +16,7 @@ static str message_type(const struct notify_attempt *a, str configured)
 {
     if (attempt_is_resolved(a))
         return S("RECOVERY");
-    bool is_known = str_eq(configured, S("INFO")) || str_eq(configured, S("WARNING")) ||
-                    str_eq(configured, S("CRITICAL"));
-    return is_known ? configured : S("CRITICAL");
+    return str_is_one_of(configured, "INFO WARNING CRITICAL") ? configured : S("CRITICAL");
 }
 
 // VictorOps displays a field named "vo_annotate.<kind>.<title>" as a link (u), an image (i) or a
@@ -34,16 +33,13 @@ static str render_custom_field(struct notify_attempt *a, const struct yaml_str_p
 // The body is one flat object, sorted by key.
 static void put_body(struct notify_attempt *a)
 {
-    static const struct fit FIT = {.max = STATE_MESSAGE_RUNES_MAX,
-                                   .size_of = utf8_count,
-                                   .cut = truncate_runes,
-                                   .may_be_empty = true};
     const struct victorops_conf *conf = a->integration->conf;
     const struct yaml_str_map *custom = &conf->custom_fields;
     struct yaml_str_map fields = {
         arena_array(a->mem, struct yaml_str_pair, FIXED_FIELDS + custom->count), 0};
     str type = text_detail(&a->texts, "message_type", conf->message_type);
-    str message = text_main_fit(&a->texts, "state_message", conf->state_message, &FIT);
+    str message =
+        text_main_runes(&a->texts, "state_message", conf->state_message, STATE_MESSAGE_RUNES_MAX);
     str name = text_heading(&a->texts, "entity_display_name", conf->entity_display_name);
     str tool = text_detail(&a->texts, "monitoring_tool", conf->monitoring_tool);
     fields.items[fields.count++] = (struct yaml_str_pair){S("message_type"), message_type(a, type)};
@@ -59,12 +55,7 @@ static void put_body(struct notify_attempt *a)
     yaml_str_map_sort(&fields);
 
     struct json_writer w = attempt_json(a);
-    json_object_begin(&w);
-    for (size_t i = 0; i < fields.count; i++) {
-        json_put_key(&w, fields.items[i].key);
-        json_put_str(&w, fields.items[i].value);
-    }
-    json_object_end(&w);
+    json_put_str_map(&w, &fields);
 }
 
 static str render_url(struct notify_attempt *a)
@@ -86,16 +77,10 @@ static str render_url(struct notify_attempt *a)
 static void victorops_begin(struct notify_attempt *a)
 {
     str url = render_url(a);
-    if (attempt_failed(a)) {
-        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
-        return;
-    }
-    put_body(a);
+    if (!attempt_failed(a))
+        put_body(a);
     attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
                  attempt_judge_plain);
 }
 
-const struct integration_ops VICTOROPS_OPS = {.name = S_INIT("victorops"),
-                                              .start = attempt_start,
-                                              .cancel = attempt_cancel,
-                                              .begin = victorops_begin};
+const struct integration_ops VICTOROPS_OPS = {ATTEMPT_OPS("victorops", victorops_begin)};

@@ -7,32 +7,19 @@
 
 #define MESSAGE_BYTES_MAX 7439 // Webex's limit
 
-static size_t count_bytes(str s)
-{
-    return s.n;
-}
-
 // If the template of room_id fails, the attempt fails. Upstream sends the message without a room
 // instead, so the message is lost.
 static void webex_begin(struct notify_attempt *a)
 {
-    static const struct fit FIT = {
-        .max = MESSAGE_BYTES_MAX, .size_of = count_bytes, .cut = truncate_bytes};
     const struct webex_conf *conf = a->integration->conf;
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
-    json_member_str(&w, "markdown", text_main_fit(&a->texts, "message", conf->message, &FIT));
+    json_member_str(&w, "markdown",
+                    text_main_bytes(&a->texts, "message", conf->message, MESSAGE_BYTES_MAX));
     json_member_nonempty(&w, "roomId", attempt_render(a, conf->room_id));
     json_object_end(&w);
-    if (attempt_failed(a))
-        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
-    else
-        attempt_send(a,
-                     &(struct attempt_request){.url = conf->api_url.text, .body = attempt_body(a)},
-                     attempt_judge_plain);
+    attempt_send(a, &(struct attempt_request){.url = conf->api_url.text, .body = attempt_body(a)},
+                 attempt_judge_plain);
 }
 
-const struct integration_ops WEBEX_OPS = {.name = S_INIT("webex"),
-                                          .start = attempt_start,
-                                          .cancel = attempt_cancel,
-                                          .begin = webex_begin};
+const struct integration_ops WEBEX_OPS = {ATTEMPT_OPS("webex", webex_begin)};

@@ -6,6 +6,7 @@
 #include "base/text/json/json_literal.h"
 #include "notify/integrations/common/attempt.h"
 #include "notify/integrations/common/payload.h"
+#include "notify/json_members.h"
 #include "notify/truncate.h"
 
 #define VERSION S("4")
@@ -21,16 +22,6 @@
 
 // ---- the standard body -------------------------------------------------------------------------
 
-static void put_kv(struct json_writer *w, const struct tplkv *kv)
-{
-    json_object_begin(w);
-    for (size_t i = 0; i < kv->count; i++) {
-        json_put_key(w, kv->items[i].name);
-        json_put_str(w, kv->items[i].value);
-    }
-    json_object_end(w);
-}
-
 static void put_time(struct json_writer *w, const struct gotime *t)
 {
     json_put_raw(w, S("\""));
@@ -42,9 +33,9 @@ static void put_alert_members(struct json_writer *w, const struct tpldata_alert 
 {
     json_member_str(w, "status", a->status);
     json_put_next_key(w, "labels");
-    put_kv(w, &a->labels);
+    json_put_label_array(w, a->labels.items, a->labels.count);
     json_put_next_key(w, "annotations");
-    put_kv(w, &a->annotations);
+    json_put_label_array(w, a->annotations.items, a->annotations.count);
     json_put_next_key(w, "startsAt");
     put_time(w, &a->starts_at);
     json_put_next_key(w, "endsAt");
@@ -103,13 +94,13 @@ static void put_tail(const struct tpldata *d, str version, str group_key, uint64
     json_member_str(&w, "notification_reason", d->notification_reason);
     json_member_nonempty(&w, "fallbackReason", d->fallback_reason);
     json_put_next_key(&w, "groupLabels");
-    put_kv(&w, &d->group_labels);
+    json_put_label_array(&w, d->group_labels.items, d->group_labels.count);
     json_put_next_key(&w, "commonLabels");
-    put_kv(&w, &d->common_labels);
+    json_put_label_array(&w, d->common_labels.items, d->common_labels.count);
     json_put_next_key(&w, "commonAnnotations");
-    put_kv(&w, &d->common_annotations);
+    json_put_label_array(&w, d->common_annotations.items, d->common_annotations.count);
     json_put_next_key(&w, "routeLabels");
-    put_kv(&w, &d->route_labels);
+    json_put_label_array(&w, d->route_labels.items, d->route_labels.count);
     json_member_str(&w, "externalURL", d->external_url);
     json_member_str(&w, "version", version);
     json_member_str(&w, "groupKey", group_key);
@@ -326,8 +317,7 @@ static void fit_body(struct notify_attempt *a)
     struct reduction fewer = {.annotation_bytes = SIZE_MAX}, cut = {.alert_count = 1};
     if (!maximize(a, &fewer, &fewer.alert_count, 1, a->message.alert_count) &&
         !maximize(a, &cut, &cut.annotation_bytes, ANNOTATION_BYTES_MIN, a->body.n))
-        log_warn(&a->integration->context->env->log,
-                 "The smallest notification exceeds max_body_bytes",
+        log_warn(&attempt_env(a)->log, "The smallest notification exceeds max_body_bytes",
                  LOG_STR("receiver", a->integration->receiver), LOG_INT("bytes", a->body.n));
 }
 
@@ -423,10 +413,6 @@ static void webhook_begin(struct notify_attempt *a)
         return;
     }
     str url = render_url(a, count);
-    if (attempt_failed(a)) {
-        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
-        return;
-    }
     // The key is a quoted string (RFC 9651), as draft-ietf-httpapi-idempotency-key-header requires.
     const struct http_header key = {S("Idempotency-Key"),
                                     arena_printf(a->mem, "\"%.*s\"", STR(a->message.key))};
@@ -460,10 +446,6 @@ static struct integration_shape shape(const struct integration *integration)
                                       .rate = conf->rate_limit};
 }
 
-const struct integration_ops WEBHOOK_OPS = {.name = S_INIT("webhook"),
-                                            .start = attempt_start,
-                                            .cancel = attempt_cancel,
-                                            .begin = webhook_begin,
-                                            .data_alerts_max = data_alerts_max,
-                                            .shape = shape,
+const struct integration_ops WEBHOOK_OPS = {ATTEMPT_OPS("webhook", webhook_begin),
+                                            .data_alerts_max = data_alerts_max, .shape = shape,
                                             .has_no_text = true};

@@ -58,7 +58,7 @@ static str kept_token(const struct notify_attempt *a)
 {
     const struct wechat_conf *conf = a->integration->conf;
     const struct wechat_token *t = conf->token;
-    bool is_fresh = env_mono(a->integration->context->env) - t->taken_at <= TOKEN_AGE_MAX;
+    bool is_fresh = env_mono(attempt_env(a)) - t->taken_at <= TOKEN_AGE_MAX;
     return is_fresh ? arena_str(a->mem, str_from(t->text, t->bytes)) : S("");
 }
 
@@ -70,7 +70,7 @@ static void keep_token(const struct notify_attempt *a, str token)
         return;
     memcpy(t->text, token.p, token.n);
     t->bytes = token.n;
-    t->taken_at = env_mono(a->integration->context->env);
+    t->taken_at = env_mono(attempt_env(a));
 }
 
 // Drops a rejected token from the cache, unless a notification for another group has already
@@ -163,8 +163,7 @@ static void report_left_out(struct notify_attempt *a, const json *parsed)
     if (left_out.n == 0)
         return;
     integration_count_partial_failure(a->integration);
-    log_warn(&a->integration->context->env->log,
-             "WeChat rejected some recipients; the others got the message",
+    log_warn(&attempt_env(a)->log, "WeChat rejected some recipients; the others got the message",
              LOG_STR("receiver", a->integration->receiver),
              LOG_STR("err", attempt_mask(a, buf_str(&left_out))));
 }
@@ -209,19 +208,12 @@ static void put_content(struct json_writer *w, const char *name, str content)
     json_object_end(w);
 }
 
-static size_t count_bytes(str s)
-{
-    return s.n;
-}
-
 // Both "text" and "markdown" are sent; the one that message_type does not select is empty.
 static void put_body(struct notify_attempt *a)
 {
-    static const struct fit FIT = {
-        .max = MESSAGE_BYTES_MAX, .size_of = count_bytes, .cut = truncate_bytes};
     const struct wechat_conf *conf = a->integration->conf;
     bool is_markdown = str_eq(conf->message_type, S("markdown"));
-    str message = text_main_fit(&a->texts, "message", conf->message, &FIT);
+    str message = text_main_bytes(&a->texts, "message", conf->message, MESSAGE_BYTES_MAX);
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
     put_content(&w, "text", is_markdown ? S("") : message);
@@ -267,8 +259,4 @@ static struct integration_shape shape(UNUSED const struct integration *integrati
     return (struct integration_shape){.rate = &RATE};
 }
 
-const struct integration_ops WECHAT_OPS = {.name = S_INIT("wechat"),
-                                           .start = attempt_start,
-                                           .cancel = attempt_cancel,
-                                           .begin = wechat_begin,
-                                           .shape = shape};
+const struct integration_ops WECHAT_OPS = {ATTEMPT_OPS("wechat", wechat_begin), .shape = shape};

@@ -24,3 +24,8 @@ str text_main(const struct texts *t, const char *field, str text);
 // Like text_main, within the limit. An empty result is also replaced by the fallback text, unless
 // fit->may_be_empty is set.
 str text_main_fit(const struct texts *t, const char *field, str text, const struct fit *fit);
+
+// text_main_fit for a limit in characters. The text may render empty.
+str text_main_runes(const struct texts *t, const char *field, str text, size_t runes_max);
+// text_main_fit for a limit in bytes. An empty text is replaced by the fallback text.
+str text_main_bytes(const struct texts *t, const char *field, str text, size_t bytes_max);

@@ -2,6 +2,7 @@
 // Prints the table, the findings and the JSON of `amtool config routes rules`.
 #include "alertmanager/amtool/reach/reach.h"
 #include "base/core/controls.h"
+#include "notify/json_members.h"
 
 #define RULES_SHOWN_MAX 5 // in the text of a finding
 
@@ -149,10 +150,8 @@ static void put_rule_json(struct json_writer *w, const struct reach_rule *rule)
     put_place_json(w, rule);
     json_member_str(w, "group", rule->group->name);
     json_member_object(w, "labels");
-    for (size_t i = 0; i < rule->routed.count; i++) {
-        json_put_key(w, rule->routed.items[i].key);
-        json_put_str(w, rule->routed.items[i].value);
-    }
+    for (size_t i = 0; i < rule->routed.count; i++)
+        json_put_pair(w, rule->routed.items[i].key, rule->routed.items[i].value);
     json_object_end(w);
     put_strs_json(w, "dependsOn", rule->depends_on.items, rule->depends_on.count);
     json_member_str(w, "outcome", str_c(OUTCOMES[rule->outcome]));

@@ -3,6 +3,7 @@
 #include "alertmanager/amtool/routing/test_run.h"
 #include "alertmanager/config/diff/route_report.h"
 #include "base/core/controls.h"
+#include "notify/json_members.h"
 
 #define CAPTION_COLUMNS 10
 
@@ -70,10 +71,7 @@ static void put_failure_json(struct json_writer *w, const struct test_failure *f
     json_member_str(w, "expected", f->expected);
     json_member_str(w, "actual", f->actual);
     route_report_put_list_json(w, "routes", &f->routes);
-    json_member_array(w, "notes");
-    for (size_t i = 0; i < f->notes.count; i++)
-        json_put_str(w, f->notes.items[i]);
-    json_array_end(w);
+    json_member_strs(w, "notes", f->notes.items, f->notes.count);
     json_object_end(w);
 }
 

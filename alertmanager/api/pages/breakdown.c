@@ -96,8 +96,7 @@ static void put_label(struct json_writer *w, str name, str value)
 {
     if (value.n == 0)
         return;
-    json_put_key(w, name);
-    json_put_str(w, value);
+    json_put_pair(w, name, value);
 }
 
 static void put_labels(struct json_writer *w, str by, const struct breakdown_part *p)
@@ -131,7 +130,7 @@ void json_put_breakdown(struct json_writer *w, const struct breakdown *b,
     json_object_begin(w);
     json_member_str(w, "by", b->by);
     json_member_u64(w, "kinds", b->kinds);
-    pages_put_flag(w, "lacksKinds", b->lacks_kinds);
+    json_member_flag(w, "lacksKinds", b->lacks_kinds);
     json_member_array(w, "parts");
     for (size_t i = 0; i < b->listed_count; i++)
         put_part(w, b->by, &b->listed[i]);

@@ -64,11 +64,8 @@ struct json_writer pages_writer(struct web_request *r); // limited to PAGES_RESP
 struct json_writer pages_response_begin(struct web_request *r);
 void pages_response_end(struct web_request *r, struct json_writer *w);
 
-// These write members of an object.
-void pages_put_flag(struct json_writer *w, const char *key, bool is_so); // omitted if false
 // A time or a duration, in ms.
 void pages_put_time(struct json_writer *w, const char *key, time_ns t);
-void pages_put_hash(struct json_writer *w, const char *key, uint64_t hash);
 // Writes the member "suppressions": the silences, the inhibiting alert and the time intervals that
 // suppress an alert with these labels on `route`. The silence that ends last comes first.
 void pages_put_suppressions(struct json_writer *w, struct am *am, struct labels *labels,

@@ -30,8 +30,7 @@ static void put_pairs(struct json_writer *w, const char *key, const struct label
                          str_eq(labels_name_at(first, k), name);
         if (is_shared != wants_shared)
             continue;
-        json_put_key(w, name);
-        json_put_str(w, labels_value_at(l, i));
+        json_put_pair(w, name, labels_value_at(l, i));
     }
     json_object_end(w);
 }
@@ -67,7 +66,7 @@ static void put_row(struct json_writer *w, struct am *am, const struct card *c,
                     const struct card_row *row, const struct place *place)
 {
     json_object_begin(w);
-    pages_put_hash(w, "id", row->alert->labels->fingerprint);
+    json_member_fingerprint(w, "id", row->alert->labels->fingerprint);
     json_member_str(w, "severity", severity_str(row->severity));
     pages_put_time(w, "since", row->alert->starts_at.t);
     json_member_str(w, "source", symbol_str(row->alert->generator_url));
@@ -107,7 +106,7 @@ static void put_group(struct json_writer *w, struct am *am, const struct route *
     defer(buf_done) struct buf key = {0};
     buf_put_group_key(&key, route, labels);
     json_object_begin(w);
-    pages_put_hash(w, "subject", pages_subject_id(buf_str(&key), route->receiver->name));
+    json_member_fingerprint(w, "subject", pages_subject_id(buf_str(&key), route->receiver->name));
     json_member_array(w, "notifiedAt");
     for (size_t i = 0; i < route->receiver->integration_count; i++)
         json_put_i64(w, pages_last_notification(am, route, labels, i).sent_at / DUR_MS(1));
@@ -123,25 +122,22 @@ static void put_route(struct json_writer *w, struct am *am, const struct card_ro
     json_object_begin(w);
     json_member_str(w, "id", r->route->id);
     json_member_str(w, "receiver", r->route->receiver->name);
-    pages_put_flag(w, "isEscalation", r->route->is_escalation);
-    pages_put_flag(w, "isFallback", r->route->primary != NULL);
+    json_member_flag(w, "isEscalation", r->route->is_escalation);
+    json_member_flag(w, "isFallback", r->route->primary != NULL);
     if (r->due_at)
         pages_put_time(w, "dueAt", r->due_at);
     json_member_u64(w, "count", r->count);
     json_member_u64(w, "suppressed", r->suppressed);
-    json_put_key(w, S("groupLabels"));
-    json_put_labels(w, r->groups[0]);
+    json_member_labels(w, "groupLabels", r->groups[0]);
     json_member_array(w, "groups");
     for (size_t i = 0; i < r->group_count; i++)
         put_group(w, am, r->route, r->groups[i]);
     json_array_end(w);
-    pages_put_flag(w, "lacksGroups", r->lacks_groups);
+    json_member_flag(w, "lacksGroups", r->lacks_groups);
     pages_put_intervals(w, r->route, am->env);
     put_deliveries(w, r);
-    if (route_labels) {
-        json_put_key(w, S("labels"));
-        json_put_labels(w, route_labels);
-    }
+    if (route_labels)
+        json_member_labels(w, "labels", route_labels);
     json_object_end(w);
 }
 
@@ -151,7 +147,7 @@ static void put_card(struct json_writer *w, const struct alerts_view *s, const s
 {
     struct am *am = s->am;
     json_object_begin(w);
-    pages_put_hash(w, "id", c->id);
+    json_member_fingerprint(w, "id", c->id);
     json_member_str(w, "severity", severity_str(c->severity));
     pages_put_time(w, "since", c->since);
     json_member_u64(w, "count", c->count);
@@ -166,10 +162,9 @@ static void put_card(struct json_writer *w, const struct alerts_view *s, const s
     json_member_u64(w, "acknowledged", c->acknowledged);
     json_member_u64(w, "unhandled", c->unhandled);
     put_acks(w, am, c);
-    pages_put_hash(w, "digest", c->digest);
-    pages_put_hash(w, "ackDigest", c->ack_digest);
-    json_put_key(w, S("groupLabels"));
-    json_put_labels(w, c->labels);
+    json_member_fingerprint(w, "digest", c->digest);
+    json_member_fingerprint(w, "ackDigest", c->ack_digest);
+    json_member_labels(w, "groupLabels", c->labels);
     pages_put_route_matchers(w, c->labels, c->route);
     if (c->route)
         pages_put_absent_labels(w, c->labels, c->route->group_by.items, c->route->group_by.count);
@@ -226,9 +221,8 @@ static void put_named(struct json_writer *w, const char *key, struct alert *cons
     json_member_array(w, key);
     for (size_t i = 0; i < count; i++) {
         json_object_begin(w);
-        pages_put_hash(w, "id", alerts[i]->labels->fingerprint);
-        json_put_key(w, S("labels"));
-        json_put_labels(w, alerts[i]->labels);
+        json_member_fingerprint(w, "id", alerts[i]->labels->fingerprint);
+        json_member_labels(w, "labels", alerts[i]->labels);
         json_member_place(w, &places[i]);
         json_object_end(w);
     }

@@ -61,8 +61,7 @@ static uint64_t revision_now(const struct pages *p)
 static void put_peers_without_acks(struct json_writer *w, struct am *am, struct arena *mem)
 {
     struct str_list unsupported = am_peers_without(am, am->gossip.ack_channel, mem);
-    json_put_key(w, S("unsupportedPeers"));
-    json_put_strs(w, unsupported.items, unsupported.count);
+    json_member_strs(w, "unsupportedPeers", unsupported.items, unsupported.count);
     json_member_array(w, "unreachablePeers");
     size_t count = 0;
     const struct cluster_member *all = am->cluster ? cluster_members(am->cluster, &count) : NULL;
@@ -94,10 +93,11 @@ static void respond(struct web_request *r, uint64_t revision)
     json_member_u64(&w, "revision", revision);
     put_problems(&w, r->am, r->x->mem);
     put_peers_without_acks(&w, r->am, r->x->mem);
-    pages_put_flag(&w, "hasHistory", r->am->history != NULL);
-    pages_put_flag(&w, "isShadow", r->am->shadow != NULL);
+    json_member_flag(&w, "hasHistory", r->am->history != NULL);
+    json_member_flag(&w, "isShadow", r->am->shadow != NULL);
     json_member_str(&w, "version", S(TOCSIN_VERSION));
-    pages_put_hash(&w, "edition", xxh64(asset_find(ALERTMANAGER_UI, S("index.html"))->raw));
+    json_member_fingerprint(&w, "edition",
+                            xxh64(asset_find(ALERTMANAGER_UI, S("index.html"))->raw));
     pages_response_end(r, &w);
 }
 

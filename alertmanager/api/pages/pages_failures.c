@@ -44,7 +44,7 @@ static void put_group(struct json_writer *w, const struct decided *d,
                       const struct decision *failure)
 {
     json_object_begin(w);
-    pages_put_hash(w, "subject", pages_subject_id(d->key.group_key, d->key.receiver));
+    json_member_fingerprint(w, "subject", pages_subject_id(d->key.group_key, d->key.receiver));
     pages_put_integration(w, d->key.integration, d->key.idx);
     pages_put_time(w, "since", failure->since);
     pages_put_time(w, "at", failure->at);
@@ -74,7 +74,7 @@ void pages_put_failures(struct json_writer *w, const struct am_delivery *deliver
     json_member_array(w, "groups");
     bool is_complete = delivery->failures.items.count == 0 || put_groups(w, &delivery->decisions);
     json_array_end(w);
-    pages_put_flag(w, "lacksGroups", !is_complete);
+    json_member_flag(w, "lacksGroups", !is_complete);
     json_object_end(w);
 }
 

@@ -36,7 +36,7 @@ static void put_names(struct json_writer *w, const struct state_digest_figures *
             lacks_names = true;
     }
     json_object_end(w);
-    pages_put_flag(w, "lacksNames", lacks_names);
+    json_member_flag(w, "lacksNames", lacks_names);
 }
 
 static struct tally tally_members(struct am *am)
@@ -58,7 +58,8 @@ static void put_peer_status(struct json_writer *w, const struct pages *p, struct
     pages_put_time(w, "startedAt", am->started_at);
     pages_put_time(w, "loadedAt", am->reload.succeeded_at);
     const struct config *c = am->runtime->config;
-    pages_put_hash(w, "configuration", (uint64_t)c->hash + (c->overlay ? c->overlay->digest : 0));
+    json_member_fingerprint(w, "configuration",
+                            (uint64_t)c->hash + (c->overlay ? c->overlay->digest : 0));
     put_tally(w, S("members"), &members);
     put_tally(w, S("alerts"), &p->digest.figures.alerts);
     put_tally(w, S("silences"), &p->digest.figures.silences);
@@ -171,8 +172,8 @@ static void put_member(struct pending_query *a, const struct cluster_member *m, 
     if (reply.host.n)
         json_member_str(w, "clusterName", m->name);
     json_member_nonempty(w, "address", buf_str(&address));
-    pages_put_flag(w, "isSelf", m->is_self);
-    pages_put_flag(w, "isSuspect", m->is_suspect);
+    json_member_flag(w, "isSelf", m->is_self);
+    json_member_flag(w, "isSuspect", m->is_suspect);
     if (reply.text.n)
         json_member_raw(w, "says", reply.text);
     json_object_end(w);
@@ -237,7 +238,7 @@ static void put_lag(struct json_writer *w, str peer, const struct cluster_lag *l
     json_member_str(w, "key", lag->key);
     json_member_u64(w, "bytes", lag->bytes);
     json_member_u64(w, "ageMs", (uint64_t)(lag->age / DUR_MS(1)));
-    pages_put_flag(w, "isSendingState", lag->is_sending_state);
+    json_member_flag(w, "isSendingState", lag->is_sending_state);
     json_object_end(w);
 }
 

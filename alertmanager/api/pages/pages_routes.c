@@ -31,7 +31,7 @@ static void put_matchers(struct exploration *e, const struct matchers *matchers)
         buf_put_matcher(&text, &matchers->items[i]);
         json_object_begin(&e->w);
         json_member_str(&e->w, "text", buf_str(&text));
-        pages_put_flag(&e->w, "fits", matcher_matches(&matchers->items[i], e->labels));
+        json_member_flag(&e->w, "fits", matcher_matches(&matchers->items[i], e->labels));
         json_object_end(&e->w);
     }
     json_array_end(&e->w);
@@ -43,8 +43,7 @@ static void put_delivery(struct exploration *e, const struct route *route)
     defer(labels_unref_p) struct labels *group =
         route_group_labels(route, &e->am->labels, e->labels);
     json_member_object(w, "delivery");
-    json_put_key(w, S("labels"));
-    json_put_labels(w, group);
+    json_member_labels(w, "labels", group);
     pages_put_time(w, "groupWait", route->group_wait);
     pages_put_time(w, "groupInterval", route->group_interval);
     pages_put_time(w, "repeatInterval", route->repeat_interval);
@@ -79,8 +78,8 @@ static void put_route(struct exploration *e, const struct route *route)
     json_member_str(w, "id", route->id);
     json_member_str(w, "receiver", route->receiver->name);
     json_member_str(w, "verdict", str_c(NAMES[verdict]));
-    pages_put_flag(w, "isEscalation", route->is_escalation);
-    pages_put_flag(w, "continues", route->is_continue);
+    json_member_flag(w, "isEscalation", route->is_escalation);
+    json_member_flag(w, "continues", route->is_continue);
     put_matchers(e, &route->matchers);
     if (route->fallback)
         put_fallbacks(w, route);
@@ -136,7 +135,7 @@ void pages_get_routes(struct web_request *r, UNUSED str id)
         for (const struct route *above = taking.items[i]->parent; above; above = above->parent)
             e.verdicts[above->index] = MAX(e.verdicts[above->index], (enum verdict)VERDICT_PASSES);
     }
-    pages_put_flag(&e.w, "mayTest", r->am->opt.web_enable_receiver_tests);
+    json_member_flag(&e.w, "mayTest", r->am->opt.web_enable_receiver_tests);
     json_put_key(&e.w, S("root"));
     put_route(&e, config->route);
     put_warnings(&e.w, r->am->runtime);

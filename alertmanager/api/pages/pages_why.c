@@ -73,17 +73,16 @@ void pages_get_why(struct web_request *r, UNUSED str id)
         return;
     const struct config_receiver *receiver = g.route->receiver;
     struct json_writer w = pages_response_begin(r);
-    pages_put_hash(&w, "id", pages_group_id(g.route, g.labels));
+    json_member_fingerprint(&w, "id", pages_group_id(g.route, g.labels));
     json_member_str(&w, "receiver", receiver->name);
-    json_put_key(&w, S("groupLabels"));
-    json_put_labels(&w, g.labels);
+    json_member_labels(&w, "groupLabels", g.labels);
     pages_put_route_matchers(&w, g.labels, g.route);
     pages_put_absent_labels(&w, g.labels, g.route->group_by.items, g.route->group_by.count);
     pages_put_time(&w, "repeatInterval", g.route->repeat_interval);
-    pages_put_flag(&w, "isEscalation", g.route->is_escalation);
+    json_member_flag(&w, "isEscalation", g.route->is_escalation);
     if (route_is_escalation_or_fallback(g.route))
         put_wait(&w, r->am, &g);
-    pages_put_flag(&w, "mayTest", r->am->opt.web_enable_receiver_tests);
+    json_member_flag(&w, "mayTest", r->am->opt.web_enable_receiver_tests);
     if (g.live)
         pages_put_time(
             &w, "nextAt",

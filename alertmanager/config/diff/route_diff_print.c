@@ -2,6 +2,7 @@
 // The changes of a diff, as text and as JSON.
 #include "alertmanager/config/diff/route_diff.h"
 #include "base/core/controls.h"
+#include "notify/json_members.h"
 
 static const struct {
     const char *name, *heading;
@@ -109,10 +110,8 @@ static void put_details_json(struct json_writer *w, const struct change_details 
         json_object_begin(w);
         json_member_str(w, "kind", str_c(KINDS[detail->kind].name));
         json_member_str(w, "text", detail->text);
-        if (detail->source) {
-            json_put_key(w, S("source"));
-            json_put_labels(w, detail->source);
-        }
+        if (detail->source)
+            json_member_labels(w, "source", detail->source);
         json_object_end(w);
     }
     json_array_end(w);

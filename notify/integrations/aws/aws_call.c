@@ -18,11 +18,6 @@ static struct aws_caller *caller_of(const struct notify_attempt *a)
     return a->state;
 }
 
-static struct env *env_of(const struct notify_attempt *a)
-{
-    return a->integration->context->env;
-}
-
 static void send(struct notify_attempt *a);
 
 static void try_again(struct notify_attempt *a)
@@ -35,9 +30,9 @@ static void try_again(struct notify_attempt *a)
 static bool wait_for_next_try(struct notify_attempt *a)
 {
     struct aws_caller *c = caller_of(a);
-    dur_ns delay = backoff_delay(&BACKOFF, c->try_count, env_of(a));
+    dur_ns delay = backoff_delay(&BACKOFF, c->try_count, attempt_env(a));
     if (c->call.is_tried_once || c->try_count >= TRIES_MAX ||
-        add_saturated(env_mono(env_of(a)), delay) >= a->message.deadline)
+        add_saturated(env_mono(attempt_env(a)), delay) >= a->message.deadline)
         return false;
     attempt_wait(a, delay, try_again);
     return true;
@@ -82,7 +77,7 @@ static bool correct_clock(struct notify_attempt *a, const struct http_response *
                    "RequestTimeTooSkewed SignatureDoesNotMatch") ||
         !http_date_parse(text, &date))
         return false;
-    dur_ns offset = sub_saturated(date, env_now(env_of(a)));
+    dur_ns offset = sub_saturated(date, env_now(attempt_env(a)));
     dur_ns error = sub_saturated(offset, c->clock_offset);
     if (error >= -CLOCK_ERROR_MAX && error <= CLOCK_ERROR_MAX)
         return false;
@@ -140,7 +135,7 @@ static size_t sign(struct notify_attempt *a, const struct aws_call *call,
                                               .header_count = ARRAY_LEN(signed_too),
                                               .body = call->body},
                       &c->credentials, c->region, str_c(call->service),
-                      add_saturated(env_now(env_of(a)), c->clock_offset), a->mem, ret);
+                      add_saturated(env_now(attempt_env(a)), c->clock_offset), a->mem, ret);
 }
 
 static void send(struct notify_attempt *a)

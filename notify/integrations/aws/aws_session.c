@@ -22,11 +22,6 @@ static struct aws_session *session_of(const struct notify_attempt *a)
     return a->state;
 }
 
-static struct env *env_of(const struct notify_attempt *a)
-{
-    return a->integration->context->env;
-}
-
 // ---- credentials -------------------------------------------------------------------------------
 
 static void fail(struct notify_attempt *a)
@@ -103,7 +98,8 @@ static void put(struct url_params *params, const char *name, str value)
 static void put_role(struct notify_attempt *a, struct url_params *params,
                      const struct aws_role *role, const char *made_up_prefix)
 {
-    str made_up = arena_printf(a->mem, "%s%lld", made_up_prefix, (long long)env_now(env_of(a)));
+    str made_up =
+        arena_printf(a->mem, "%s%lld", made_up_prefix, (long long)env_now(attempt_env(a)));
     put(params, "RoleArn", role->arn);
     put(params, "RoleSessionName", role->session_name.n ? role->session_name : made_up);
     put(params, "Version", S("2011-06-15"));
@@ -131,7 +127,8 @@ static void exchange_identity(struct notify_attempt *a)
 {
     struct aws_session *s = session_of(a);
     struct buf token = {.mem = a->mem};
-    if (!env_file_read(env_of(a), s->plan.identity_file, AWS_FILE_BYTES_MAX, &token, &a->err)) {
+    if (!env_file_read(attempt_env(a), s->plan.identity_file, AWS_FILE_BYTES_MAX, &token,
+                       &a->err)) {
         err_wrap(&a->err, "failed to retrieve jwt from provide source, unable to read file at %.*s",
                  STR(s->plan.identity_file));
         fail(a);
@@ -147,17 +144,6 @@ static void exchange_identity(struct notify_attempt *a)
 
 // ---- local endpoints: the container's host, the machine's metadata ------------------------------
 
-static void take_json_keys(struct notify_attempt *a, str body)
-{
-    const json *parsed = json_parse(body, true, a->mem, &a->err);
-    if (!parsed)
-        fail(a);
-    else
-        take_keys(a, json_str(json_get_nocase(parsed, S("AccessKeyId"))),
-                  json_str(json_get_nocase(parsed, S("SecretAccessKey"))),
-                  json_str(json_get_nocase(parsed, S("Token"))));
-}
-
 // Fails the attempt and returns false unless the status is 200.
 static bool check_near(struct notify_attempt *a, const struct http_response *response)
 {
@@ -169,10 +155,17 @@ static bool check_near(struct notify_attempt *a, const struct http_response *res
     return false;
 }
 
-static void on_container_keys(struct notify_attempt *a, const struct http_response *response)
+static void on_json_keys(struct notify_attempt *a, const struct http_response *response)
 {
-    if (check_near(a, response))
-        take_json_keys(a, response->body);
+    if (!check_near(a, response))
+        return;
+    const json *parsed = json_parse(response->body, true, a->mem, &a->err);
+    if (!parsed)
+        fail(a);
+    else
+        take_keys(a, json_str(json_get_nocase(parsed, S("AccessKeyId"))),
+                  json_str(json_get_nocase(parsed, S("SecretAccessKey"))),
+                  json_str(json_get_nocase(parsed, S("Token"))));
 }
 
 static void query_container(struct notify_attempt *a)
@@ -195,7 +188,7 @@ static void query_container(struct notify_attempt *a)
                                    .header_count = token.n > 0,
                                    .http = &NEAR,
                                    .timeout = NEAR_TIMEOUT,
-                                   .on_response = on_container_keys});
+                                   .on_response = on_json_keys});
 }
 
 // Gets a path from the metadata service, with the token that its version 2 requires.
@@ -213,12 +206,6 @@ static void query_ec2(struct notify_attempt *a, str path, attempt_response_fn *o
                               .timeout = NEAR_TIMEOUT,
                               .is_tried_once = s->is_ec2_silent, // there may be no such service
                               .on_response = on_reply});
-}
-
-static void on_ec2_keys(struct notify_attempt *a, const struct http_response *response)
-{
-    if (check_near(a, response))
-        take_json_keys(a, response->body);
 }
 
 static void on_ec2_roles(struct notify_attempt *a, const struct http_response *response)
@@ -245,7 +232,7 @@ static void on_ec2_roles(struct notify_attempt *a, const struct http_response *r
     struct buf path = {.mem = a->mem};
     buf_put(&path, S(EC2_ROLES_PATH));
     buf_put_path_escaped(&path, role);
-    query_ec2(a, buf_str(&path), on_ec2_keys);
+    query_ec2(a, buf_str(&path), on_json_keys);
 }
 
 // As in AWS' SDKs, a failed token request is followed by version 1, which needs no token. An old

@@ -53,13 +53,11 @@ static void put(struct sns_message *m, str name, str value)
 static void set_attribute(struct sns_message *m, str name, str value)
 {
     struct yaml_str_map *map = &m->attributes;
-    for (size_t i = 0; i < map->count; i++) {
-        if (str_eq(map->items[i].key, name)) {
-            map->items[i].value = value;
-            return;
-        }
-    }
-    map->items[map->count++] = (struct yaml_str_pair){name, value};
+    str *known = (str *)yaml_str_map_find(map, name);
+    if (known)
+        *known = value;
+    else
+        map->items[map->count++] = (struct yaml_str_pair){name, value};
 }
 
 static void put_attributes(struct notify_attempt *a, struct sns_message *m)
@@ -264,7 +262,7 @@ static void on_published(struct notify_attempt *a, const struct http_response *r
     }
     aws_xml_text(response->body, S("MessageId"), a->mem, &id);
     aws_xml_text(response->body, S("SequenceNumber"), a->mem, &sequence);
-    log_debug(&a->integration->context->env->log, "SNS message successfully published",
+    log_debug(&attempt_env(a)->log, "SNS message successfully published",
               LOG_STR("receiver", a->integration->receiver), LOG_STR("message_id", id),
               LOG_STR("sequence_number", sequence));
     attempt_succeed(a);
@@ -364,5 +362,4 @@ static void sns_begin(struct notify_attempt *a)
         aws_session_start(a, s);
 }
 
-const struct integration_ops SNS_OPS = {
-    .name = S_INIT("sns"), .start = attempt_start, .cancel = attempt_cancel, .begin = sns_begin};
+const struct integration_ops SNS_OPS = {ATTEMPT_OPS("sns", sns_begin)};

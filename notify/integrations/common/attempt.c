@@ -10,11 +10,6 @@
 #include "base/trace/span.h"
 #include "notify/truncate.h"
 
-static struct env *attempt_env(const struct notify_attempt *a)
-{
-    return a->integration->context->env;
-}
-
 // ---- lifecycle ----------------------------------------------------------------------------------
 
 static void end(struct notify_attempt *a)
@@ -127,6 +122,15 @@ str attempt_truncate(struct notify_attempt *a, str text, size_t runes_max, const
                             LOG_STR("key", a->message.group->group_key),
                             LOG_INT("max_runes", runes_max)));
     return kept;
+}
+
+str attempt_memo(const struct notify_attempt *a, const char *key)
+{
+    for (size_t i = 0; i < a->message.memo_count; i++) {
+        if (str_eq(a->message.memos[i].key, str_c(key)))
+            return a->message.memos[i].value;
+    }
+    return S("");
 }
 
 str attempt_group_hash(struct notify_attempt *a)
@@ -267,6 +271,10 @@ void attempt_pretend(struct notify_attempt *a)
 void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
                   attempt_response_fn *on_response)
 {
+    if (attempt_failed(a)) {
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
+        return;
+    }
     if (attempt_is_dry(a)) {
         attempt_pretend(a);
         return;
@@ -407,7 +415,7 @@ void attempt_judge(struct notify_attempt *a, const struct retrier *r,
                    const struct http_response *response, str prefix)
 {
     struct notify_result verdict;
-    retrier_judge(r, response->status, response->body, a->mem, &verdict);
+    retrier_judge(r ?: &(struct retrier){0}, response->status, response->body, a->mem, &verdict);
     if (verdict.is_delivered) {
         attempt_succeed(a);
         return;
@@ -421,6 +429,5 @@ void attempt_judge(struct notify_attempt *a, const struct retrier *r,
 
 void attempt_judge_plain(struct notify_attempt *a, const struct http_response *response)
 {
-    static const struct retrier RETRIER = {0};
-    attempt_judge(a, &RETRIER, response, S(""));
+    attempt_judge(a, NULL, response, S(""));
 }

@@ -6,18 +6,15 @@
 // attempt_judge, and must not touch the attempt after that call.
 //
 // Errors are sticky: a->err keeps the first one, and whatever is rendered or read after it is
-// empty. An integration can therefore build its whole message and check once:
+// empty. An integration can therefore build its whole message, and attempt_send checks once:
 //
 //   static void webex_begin(struct notify_attempt *a)
 //   {
 //       const struct webex_conf *c = a->integration->conf;
 //       struct json_writer w = attempt_json(a);
 //       ...
-//       if (attempt_failed(a))
-//           attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
-//       else
-//           attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
-//                        on_response);
+//       attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
+//                    on_response);
 //   }
 #pragma once
 #include "base/text/json/json_writer.h"
@@ -84,6 +81,15 @@ struct notify_attempt *attempt_start(const struct integration *integration,
                                      void *owner);
 void attempt_cancel(struct notify_attempt *a);
 
+// The members of integration_ops that every HTTP integration sets.
+#define ATTEMPT_OPS(name_, begin_)                                                                 \
+    .name = S_INIT(name_), .start = attempt_start, .cancel = attempt_cancel, .begin = (begin_)
+
+static inline struct env *attempt_env(const struct notify_attempt *a)
+{
+    return a->integration->context->env;
+}
+
 // ---- making a message --------------------------------------------------------------------------
 
 // Sets a->data to the template data of the message's first `alert_count` alerts.
@@ -111,7 +117,8 @@ str attempt_truncate(struct notify_attempt *a, str text, size_t runes_max, const
 // Masks the attempt's secrets in a text from the last response, so that it can be logged.
 str attempt_mask(struct notify_attempt *a, str text);
 
-str attempt_group_hash(struct notify_attempt *a); // hex SHA-256 of the group key
+str attempt_memo(const struct notify_attempt *a, const char *key); // empty if the log has none
+str attempt_group_hash(struct notify_attempt *a);                  // hex SHA-256 of the group key
 
 static inline bool attempt_is_resolved(const struct notify_attempt *a) // all alerts are resolved
 {
@@ -152,9 +159,9 @@ struct attempt_request {
     attempt_fn *on_no_response; // called instead of failing if there is no response; see a->err
 };
 
-// Sends a request. Without a response, the attempt fails and may be retried: `Post "<redacted>":
-// <cause>`. After a redirect that would drop the body, the attempt fails and is not retried until
-// the group's next flush.
+// Sends a request, or fails permanently if a->err is set. Without a response, the attempt fails and
+// may be retried: `Post "<redacted>": <cause>`. After a redirect that would drop the body, the
+// attempt fails and is not retried until the group's next flush.
 void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
                   attempt_response_fn *on_response);
 // Takes the place of the request in a dry run, and ends the attempt. attempt_send does this itself,
@@ -184,7 +191,7 @@ void attempt_retry_after(struct notify_attempt *a, double seconds);
 // Raises that delay to `pause`, for a service whose documentation asks for one.
 void attempt_pause_at_least(struct notify_attempt *a, dur_ns pause);
 // Ends the attempt according to the status (retrier.h). The error gets `prefix`, such as `channel
-// "x"`, unless that is empty.
+// "x"`, unless that is empty. `r` may be NULL for the defaults.
 void attempt_judge(struct notify_attempt *a, const struct retrier *r,
                    const struct http_response *response, str prefix);
 // attempt_judge with the defaults: only 429 and 5xx are retried, and the error shows the whole

@@ -23,9 +23,8 @@ static void put_field(struct notify_attempt *a, struct json_writer *w,
     json_object_begin(w);
     chat_put_decoration(a, w, "title", field->title);
     chat_put_decoration(a, w, "value", field->value);
-    if (field->is_short.is_set || are_short) {
+    if (field->is_short.is_set || are_short)
         json_member_bool(w, "short", field->is_short.is_set ? field->is_short.value : *are_short);
-    }
     json_object_end(w);
 }
 
@@ -48,29 +47,16 @@ str chat_where(struct notify_attempt *a, str channel)
     return buf_str(&where);
 }
 
-static const json *parse_response(struct notify_attempt *a, str body, str flag, bool *ret_is_taken,
-                                  str *ret_error)
-{
-    const json *v = json_parse(body, false, a->mem, &a->err);
-    if (!v)
-        return NULL;
-    const json *taken = json_get_nocase(v, flag);
-    *ret_is_taken = json_bool(taken);
-    if ((json_is_object(v) || json_is_null(v)) && (json_is_bool(taken) || json_is_null(taken)) &&
-        response_text(v, S("error"), ret_error))
-        return v;
-    err_set(&a->err, ERR_SYNTAX, "json: a value is of another type");
-    return NULL;
-}
-
 const json *chat_response(struct notify_attempt *a, str body, str flag, bool *ret_is_taken,
                           str *ret_error)
 {
-    const json *v = parse_response(a, body, flag, ret_is_taken, ret_error);
-    if (!v) {
-        struct buf shown = {.mem = a->mem};
-        buf_put_quoted(&shown, body);
-        err_wrap(&a->err, "could not unmarshal JSON response %.*s", STR(buf_str(&shown)));
-    }
-    return v;
+    const json *v = json_parse(body, false, a->mem, &a->err), *taken = json_get_nocase(v, flag);
+    *ret_is_taken = json_bool(taken);
+    if (v && (json_is_object(v) || json_is_null(v)) &&
+        (json_is_bool(taken) || json_is_null(taken)) && response_text(v, S("error"), ret_error))
+        return v;
+    if (v)
+        err_set(&a->err, ERR_SYNTAX, "json: a value is of another type");
+    err_wrap(&a->err, "could not unmarshal JSON response \"%.*s\"", STR(body));
+    return NULL;
 }

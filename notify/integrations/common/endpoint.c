@@ -70,21 +70,12 @@ struct parts { // a URL is origin + path + tail
     str tail; // query and fragment
 };
 
-static bool ends_path(char c)
-{
-    return c == '?' || c == '#';
-}
-
 static struct parts split(str base)
 {
     size_t scheme = str_find_str(base, S("://"));
     size_t host = scheme == STR_NONE ? 0 : scheme + 3;
-    size_t path = host, tail;
-    while (path < base.n && base.p[path] != '/' && !ends_path(base.p[path]))
-        path++;
-    tail = path;
-    while (tail < base.n && !ends_path(base.p[tail]))
-        tail++;
+    size_t path = MIN(str_find_any(base, host, "/?#"), base.n);
+    size_t tail = MIN(str_find_any(base, path, "?#"), base.n);
     return (struct parts){str_slice(base, 0, path), str_slice(base, path, tail),
                           str_skip(base, tail)};
 }

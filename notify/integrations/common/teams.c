@@ -82,9 +82,5 @@ void teams_post(struct notify_attempt *a, const struct teams_message *m)
     m->put(a, m, text_main_fit(&a->texts, "text", m->text, &fit));
 
     str url = attempt_secret(a, m->webhook_url, m->webhook_url_file, "read webhook_url_file");
-    if (attempt_failed(a))
-        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
-    else
-        attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
-                     on_response);
+    attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)}, on_response);
 }

@@ -71,15 +71,6 @@ static bool parse_from(struct notify_attempt *a, str from, struct smtp_mail *ret
     return true;
 }
 
-static bool is_among(str address, const str *addresses, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (str_eq(addresses[i], address))
-            return true;
-    }
-    return false;
-}
-
 static bool parse_to(struct notify_attempt *a, str to, struct smtp_mail *ret, struct err *err)
 {
     struct mail_addresses list;
@@ -91,8 +82,8 @@ static bool parse_to(struct notify_attempt *a, str to, struct smtp_mail *ret, st
     for (size_t i = 0; i < list.count; i++) {
         str address = list.items[i].address;
         // An address that is both accepted and deferred would get catch-ups without end.
-        if (only.count == 0 ||
-            (notify_recipients_has(only, xxh64(address)) && !is_among(address, addresses, count)))
+        if (only.count == 0 || (notify_recipients_has(only, xxh64(address)) &&
+                                !str_list_has((struct str_list){addresses, count}, address)))
             addresses[count++] = address;
     }
     ret->to = addresses;
@@ -169,10 +160,7 @@ static void put_written_headers(struct notify_attempt *a, struct buf *out)
     }
     for (size_t i = 0; i < c->headers.count; i++) {
         const struct yaml_str_pair *h = &c->headers.items[i];
-        bool is_done = false;
-        for (size_t k = 0; k < ARRAY_LEN(first); k++)
-            is_done |= str_eq(h->key, first[k]);
-        if (!is_done)
+        if (!str_is_one_of(h->key, "From To Subject"))
             put_header(a, h, out);
     }
 }
@@ -321,9 +309,7 @@ static bool find_secret(struct notify_attempt *a, enum smtp_secret which, str *r
     }
     str file = is_password ? c->auth_password_file : c->auth_secret_file;
     *ret = is_password ? c->auth_password : c->auth_secret;
-    if (file.n == 0)
-        return true;
-    return read_file(a, file, ret, err);
+    return file.n == 0 || read_file(a, file, ret, err);
 }
 
 static bool give_secret(void *owner, enum smtp_secret which, str *ret, struct err *err)

@@ -82,15 +82,6 @@ static void put_plain(const struct smtp_auth *a, struct buf *message)
     buf_put(message, a->secret);
 }
 
-static void put_xoauth2(const struct smtp_auth *a, struct buf *message)
-{
-    buf_put(message, S("user="));
-    buf_put(message, a->username);
-    buf_put(message, S("\1auth=Bearer "));
-    buf_put(message, a->secret);
-    buf_put(message, S("\1\1"));
-}
-
 bool smtp_auth_begin(const struct smtp_auth *a, bool is_safe, struct buf *out, struct err *err)
 {
     bool is_plain = a->mechanism == SMTP_PLAIN, is_whole = is_plain || a->mechanism == SMTP_XOAUTH2;
@@ -105,7 +96,7 @@ bool smtp_auth_begin(const struct smtp_auth *a, bool is_safe, struct buf *out, s
     if (is_plain)
         put_plain(a, &message);
     else
-        put_xoauth2(a, &message);
+        buf_printf(&message, "user=%.*s\1auth=Bearer %.*s\1\1", STR(a->username), STR(a->secret));
     buf_put_c(out, ' ');
     buf_put_base64(out, buf_str(&message));
     return true;
