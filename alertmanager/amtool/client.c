@@ -23,41 +23,41 @@ struct operation {
 };
 
 static const struct operation OPERATIONS[] = {
-    [CLIENT_GET_ALERTS] = {"GET", "/alerts", "getAlerts", &MODEL_ALERT, true,
+    [CLIENT_GET_ALERTS] = {"GET", "/alerts", "getAlerts", MODEL_ALERT, true,
                            .failures = {{400, true}, {500, true}}},
     [CLIENT_POST_ALERTS] = {"POST", "/alerts", "postAlerts", NULL, false,
                             .failures = {{400, true}, {500, true}}},
-    [CLIENT_GET_SILENCES] = {"GET", "/silences", "getSilences", &MODEL_SILENCE, true,
+    [CLIENT_GET_SILENCES] = {"GET", "/silences", "getSilences", MODEL_SILENCE, true,
                              .failures = {{400, true}, {500, true}}},
-    [CLIENT_POST_SILENCES] = {"POST", "/silences", "postSilences", &MODEL_SILENCE_ID, false,
+    [CLIENT_POST_SILENCES] = {"POST", "/silences", "postSilences", MODEL_SILENCE_ID, false,
                               .failures = {{400, true}, {404, true}}},
-    [CLIENT_GET_SILENCE] = {"GET", "/silence/{silenceID}", "getSilence", &MODEL_SILENCE, false,
+    [CLIENT_GET_SILENCE] = {"GET", "/silence/{silenceID}", "getSilence", MODEL_SILENCE, false,
                             .failures = {{404, false}, {500, true}}},
     [CLIENT_DELETE_SILENCE] = {"DELETE", "/silence/{silenceID}", "deleteSilence", NULL, false,
                                .failures = {{404, false}, {500, true}}},
-    [CLIENT_GET_STATUS] = {"GET", "/status", "getStatus", &MODEL_STATUS, false, .failures = {{0}}},
-    [CLIENT_GET_DECISIONS] = {"GET", "/decisions", "getDecisions", &MODEL_DECIDED, true,
+    [CLIENT_GET_STATUS] = {"GET", "/status", "getStatus", MODEL_STATUS, false, .failures = {{0}}},
+    [CLIENT_GET_DECISIONS] = {"GET", "/decisions", "getDecisions", MODEL_DECIDED, true,
                               .failures = {{400, true}, {404, false}}},
-    [CLIENT_GET_WHY] = {"GET", "/why", "getWhy", &MODEL_WHY, .feature = "answers for alerts"},
-    [CLIENT_GET_SHADOW] = {"GET", "/shadow", "getShadowReport", &MODEL_SHADOW,
+    [CLIENT_GET_WHY] = {"GET", "/why", "getWhy", MODEL_WHY, .feature = "answers for alerts"},
+    [CLIENT_GET_SHADOW] = {"GET", "/shadow", "getShadowReport", MODEL_SHADOW,
                            .feature = "shadow mode"},
-    [CLIENT_POST_SHADOW] = {"POST", "/shadow", "postShadowEvents", &MODEL_SHADOW,
+    [CLIENT_POST_SHADOW] = {"POST", "/shadow", "postShadowEvents", MODEL_SHADOW,
                             .feature = "shadow mode"},
-    [CLIENT_TEST_RECEIVER] = {"POST", "/receivers/test", "testReceiver", &MODEL_TRIAL, true,
+    [CLIENT_TEST_RECEIVER] = {"POST", "/receivers/test", "testReceiver", MODEL_TRIAL, true,
                               .failures = {{400, true}, {503, true}}},
-    [CLIENT_GET_ACKS] = {"GET", "/acknowledgements", "getAcknowledgements", &MODEL_ACK, true,
+    [CLIENT_GET_ACKS] = {"GET", "/acknowledgements", "getAcknowledgements", MODEL_ACK, true,
                          .feature = "acknowledgements"},
-    [CLIENT_POST_ACKS] = {"POST", "/acknowledgements", "postAcknowledgements", &MODEL_ACK_RESULT,
+    [CLIENT_POST_ACKS] = {"POST", "/acknowledgements", "postAcknowledgements", MODEL_ACK_RESULT,
                           .feature = "acknowledgements"},
     [CLIENT_DELETE_ACK] = {"DELETE", "/acknowledgement/{id}", "deleteAcknowledgement",
                            .feature = "acknowledgements"},
-    [CLIENT_GET_HISTORY] = {"GET", "/history", "getHistory", &MODEL_HISTORY_PAGE,
+    [CLIENT_GET_HISTORY] = {"GET", "/history", "getHistory", MODEL_HISTORY_PAGE,
                             .feature = "history"},
-    [CLIENT_GET_SUMMARY] = {"GET", "/history/summary", "getHistorySummary", &MODEL_HISTORY_SUMMARY,
+    [CLIENT_GET_SUMMARY] = {"GET", "/history/summary", "getHistorySummary", MODEL_HISTORY_SUMMARY,
                             .feature = "history"},
-    [CLIENT_GET_PAST_ALERTS] = {"GET", "/history/alerts", "getHistoryAlerts", &MODEL_HISTORY_ALERTS,
+    [CLIENT_GET_PAST_ALERTS] = {"GET", "/history/alerts", "getHistoryAlerts", MODEL_HISTORY_ALERTS,
                                 .feature = "history"},
-    [CLIENT_GET_MEMBERS] = {"GET", "/pages/members", "getMembers", &MODEL_MEMBERS,
+    [CLIENT_GET_MEMBERS] = {"GET", "/pages/members", "getMembers", MODEL_MEMBERS,
                             .feature = "comparison of peers"},
 };
 
@@ -130,15 +130,9 @@ static bool read_failure(struct client_call *call, const struct http_response *r
         enum media media = MEDIA_JSON;
         if (!find_media(call, r, &media) || (media == MEDIA_JSON && !read_json(call, r->body, &v)))
             return false;
-        if (!json_is_null(v) && !json_is_string(v)) {
-            err_set(&call->err, ERR_INVALID,
-                    "json: cannot unmarshal %s into Go value of type string",
-                    json_is_object(v)  ? "object"
-                    : json_is_array(v) ? "array"
-                    : json_is_bool(v)  ? "bool"
-                                       : "number");
-            return false;
-        }
+        if (!json_is_null(v) && !json_is_string(v))
+            return err_set(&call->err, ERR_INVALID, "the body of status %d is not a JSON string",
+                           r->status);
         buf_put_c(&text, ' ');
         buf_put_json_str(&text, JSON_ESCAPE_HTML, media == MEDIA_TEXT ? r->body : json_str(v));
     }
@@ -183,10 +177,11 @@ static void read_success(struct client_call *call, const struct http_response *r
         return;
     }
     const json *v;
-    if (!read_json(call, r->body, &v) || !(op->is_list ? model_check_list(op->model, v, &call->err)
-                                                       : model_check(op->model, v, &call->err)))
+    if (!read_json(call, r->body, &v))
         return;
-    if (!op->is_list && json_is_null(v))
+    if (!(op->is_list ? model_check_list : model_check)(op->model, v, &call->err))
+        err_wrap(&call->err, "invalid response to %s %s", op->method, op->path);
+    else if (!op->is_list && json_is_null(v))
         err_set(&call->err, ERR_INVALID, "%s %s was answered with nothing", op->method, op->path);
     else
         call->value = v;

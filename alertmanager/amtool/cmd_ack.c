@@ -10,9 +10,8 @@
 
 // ---- add ---------------------------------------------------------------------------------------
 
-static const struct model EPISODE = {
-    "Episode", (const struct model_field[]){
-                   {"labels", MODEL_LABELS, NULL}, {"startsAt", MODEL_TIME, NULL}, {0}}};
+static const struct model EPISODE[] = {
+    {"labels", MODEL_LABELS, NULL}, {"startsAt", MODEL_TIME, NULL}, {0}};
 
 // Returns a request body for the alerts from *next on, and advances *next past those that fit.
 static str batch_body(struct amtool *t, const json **next)
@@ -25,7 +24,7 @@ static str batch_body(struct amtool *t, const json **next)
     json_member_str(&w, "duration", t->ack.duration);
     json_member_array(&w, "alerts");
     for (size_t i = 0; *next && i < ACK_ALERTS_MAX && body.n < BATCH_BYTES; i++) {
-        model_put(&w, &EPISODE, *next, NULL, 0);
+        model_put(&w, EPISODE, *next, NULL, 0);
         *next = json_next(*next);
     }
     json_array_end(&w);

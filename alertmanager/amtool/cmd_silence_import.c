@@ -63,7 +63,7 @@ static bool read_next(struct import *im, struct arena *mem, const json **ret)
     if (im->is_at_end)
         return false;
     *ret = json_parse(str_eq(value, S("null")) ? S("{}") : value, false, mem, &im->err);
-    return (*ret && model_check(&MODEL_NEW_SILENCE, *ret, &im->err)) || input_fail(im);
+    return (*ret && model_check(MODEL_NEW_SILENCE, *ret, &im->err)) || input_fail(im);
 }
 
 // ---- uploads -----------------------------------------------------------------------------------
@@ -73,7 +73,7 @@ static void start(struct upload *u, bool with_id)
     struct buf body = {.mem = &u->mem};
     struct json_writer w = {.out = &body};
     const struct model_change no_id = {S("id"), S("\"\"")};
-    model_put(&w, &MODEL_NEW_SILENCE, u->silence, &no_id, with_id ? 0 : 1);
+    model_put(&w, MODEL_NEW_SILENCE, u->silence, &no_id, with_id ? 0 : 1);
     u->call.body = buf_str(&body);
     client_start(&u->import->client, &u->call);
 }

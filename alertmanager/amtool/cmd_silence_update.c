@@ -65,12 +65,12 @@ static bool update(struct amtool *t, struct client *client, str id, struct json_
     }
     if (!make_changes(t, get.value, changes, err))
         return false;
-    post.body = changed_text(t, &MODEL_NEW_SILENCE, get.value, changes);
+    post.body = changed_text(t, MODEL_NEW_SILENCE, get.value, changes);
     if (!client_do(client, &post, err))
         return false;
     changes[CHANGE_ID].text =
         json_text(json_str(json_get_nocase(post.value, S("silenceID"))), &t->mem);
-    str text = changed_text(t, &MODEL_SILENCE, get.value, changes);
+    str text = changed_text(t, MODEL_SILENCE, get.value, changes);
     const json *v = json_parse(text, false, &t->mem, err);
     updated->items[updated->count++] = v;
     return v != NULL;

@@ -6,57 +6,17 @@
 // order and with the omissions of upstream's client: unknown members are dropped, and missing ones
 // become null.
 #pragma once
+#include "alertmanager/api/schema.h"
 #include "base/text/go/gotime.h"
 #include "base/text/json/json.h"
 #include "base/text/json/json_writer.h"
 
-enum model_kind {
-    MODEL_STR,
-    MODEL_TEXT, // a string that is left out when empty
-    MODEL_BOOL,
-    MODEL_OPT_BOOL, // a bool that is left out when missing
-    MODEL_TIME,
-    MODEL_STRS,
-    MODEL_LABELS,     // a map from name to value, sorted by name
-    MODEL_OPT_LABELS, // labels that are left out when empty
-    MODEL_OBJECT,
-    MODEL_OPT_OBJECT, // an object that is left out when missing
-    MODEL_LIST,       // an array of objects
-    MODEL_COUNT,      // a whole number that is left out when 0
-};
-
-struct model_field {
-    const char *name;
-    enum model_kind kind;
-    const struct model *sub; // the nested model of an object or a list
-};
-
-struct model {
-    const char *name;                 // used in error messages
-    const struct model_field *fields; // terminated by an entry without a name
-};
-
-extern const struct model MODEL_ALERT, MODEL_SILENCE, MODEL_NEW_SILENCE, MODEL_STATUS,
-    MODEL_CLUSTER, MODEL_SILENCE_ID, MODEL_DECIDED, MODEL_TRIAL;
+extern const struct model MODEL_ALERT[], MODEL_SILENCE[], MODEL_STATUS[], MODEL_CLUSTER[],
+    MODEL_SILENCE_ID[], MODEL_DECIDED[], MODEL_TRIAL[];
 // These objects are printed as the server sent them, so the models list only the members that the
 // commands depend on.
-extern const struct model MODEL_ACK, MODEL_ACK_RESULT, MODEL_WHY, MODEL_HISTORY_PAGE,
-    MODEL_HISTORY_SUMMARY, MODEL_HISTORY_ALERTS, MODEL_SHADOW, MODEL_MEMBERS;
-
-// Member names are case-insensitive, as in upstream's client.
-static inline const json *member(const json *v, const char *name)
-{
-    return json_get_nocase(v, str_c(name));
-}
-
-static inline str member_text(const json *v, const char *name)
-{
-    return json_str(member(v, name));
-}
-
-// Checks that v matches the model or is null. Errors: ERR_INVALID, worded like Go's decoder.
-bool model_check(const struct model *m, const json *v, struct err *err);
-bool model_check_list(const struct model *m, const json *v, struct err *err);
+extern const struct model MODEL_ACK[], MODEL_ACK_RESULT[], MODEL_WHY[], MODEL_HISTORY_PAGE[],
+    MODEL_HISTORY_SUMMARY[], MODEL_HISTORY_ALERTS[], MODEL_SHADOW[], MODEL_MEMBERS[];
 
 // A replacement value for one member, for model_put.
 struct model_change {

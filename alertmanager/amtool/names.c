@@ -6,11 +6,7 @@
 
 static struct label_view view_of(const json *object, struct arena *mem)
 {
-    struct label *items = arena_array(mem, struct label, json_count(object));
-    size_t count = 0;
-    json_each (v, object)
-        items[count++] = (struct label){json_key(v), json_str(v)};
-    return (struct label_view){items, count};
+    return (struct label_view){json_labels(object, mem), json_count(object)};
 }
 
 static str separator_before(size_t index, str alertname)

@@ -102,7 +102,7 @@ static void put_alert_row(struct buf *text, const struct output *o, const json *
 void output_alerts(struct buf *out, const struct output *o, struct json_list *alerts)
 {
     if (o->kind == OUTPUT_JSON) {
-        put_json_list(out, &MODEL_ALERT, alerts);
+        put_json_list(out, MODEL_ALERT, alerts);
         return;
     }
     defer(buf_done) struct buf text = {0};
@@ -157,7 +157,7 @@ static void put_silence_row(struct buf *text, const struct output *o, const json
 void output_silences(struct buf *out, const struct output *o, struct json_list *silences)
 {
     if (o->kind == OUTPUT_JSON) {
-        put_json_list(out, &MODEL_SILENCE, silences);
+        put_json_list(out, MODEL_SILENCE, silences);
         return;
     }
     defer(buf_done) struct buf text = {0};
@@ -196,7 +196,7 @@ static void put_decision_row(struct buf *text, const struct output *o, const jso
 void output_decisions(struct buf *out, const struct output *o, const struct json_list *groups)
 {
     if (o->kind == OUTPUT_JSON) {
-        put_json_list(out, &MODEL_DECIDED, groups);
+        put_json_list(out, MODEL_DECIDED, groups);
         return;
     }
     defer(buf_done) struct buf text = {0};
@@ -236,7 +236,7 @@ static void put_trial_row(struct buf *text, const struct output *o, const json *
 void output_trials(struct buf *out, const struct output *o, const struct json_list *trials)
 {
     if (o->kind == OUTPUT_JSON) {
-        put_json_list(out, &MODEL_TRIAL, trials);
+        put_json_list(out, MODEL_TRIAL, trials);
         return;
     }
     defer(buf_done) struct buf text = {0};
@@ -254,7 +254,7 @@ void output_status(struct buf *out, const struct output *o, const json *status)
     static const char *const INFOS[] = {"buildUser", "goVersion", "revision",
                                         "version",   "branch",    "buildDate"};
     if (o->kind == OUTPUT_JSON) {
-        put_json(out, &MODEL_STATUS, status);
+        put_json(out, MODEL_STATUS, status);
         return;
     }
     buf_put(out, member_text(member(status, "config"), "original"));
@@ -336,7 +336,7 @@ static void put_peers(struct buf *text, const struct output *o, const json *list
 void output_cluster(struct buf *out, const struct output *o, const json *cluster)
 {
     if (o->kind == OUTPUT_JSON) {
-        put_json(out, &MODEL_CLUSTER, cluster);
+        put_json(out, MODEL_CLUSTER, cluster);
         return;
     }
     defer(buf_done) struct buf text = {0};

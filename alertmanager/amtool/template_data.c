@@ -1,121 +1,76 @@
 // SPDX-License-Identifier: Apache-2.0
 // The template data for `amtool template render`: parsed from JSON, or a built-in sample.
 #include "alertmanager/amtool/amtool.h"
+#include "alertmanager/api/schema.h"
 #include "base/text/json/json.h"
 #include "notify/templates/tpldata.h"
 #include "notify/templates/tplfuncs.h"
 
 // ---- from JSON ---------------------------------------------------------------------------------
 
-static bool wrong_type(const json *v, const char *field, const char *type, struct err *err)
+static const struct model ALERT[] = {
+    {"status", MODEL_STR, NULL},         {"labels", MODEL_LABELS, NULL},
+    {"annotations", MODEL_LABELS, NULL}, {"startsAt", MODEL_STR, NULL},
+    {"endsAt", MODEL_STR, NULL},         {"generatorURL", MODEL_STR, NULL},
+    {"fingerprint", MODEL_STR, NULL},    {0}};
+
+// Upstream ignores groupKey, so another type is no error there.
+static const struct model DATA[] = {{"receiver", MODEL_STR, NULL},
+                                    {"status", MODEL_STR, NULL},
+                                    {"alerts", MODEL_LIST, ALERT},
+                                    {"notification_reason", MODEL_STR, NULL},
+                                    {"groupLabels", MODEL_LABELS, NULL},
+                                    {"commonLabels", MODEL_LABELS, NULL},
+                                    {"commonAnnotations", MODEL_LABELS, NULL},
+                                    {"routeLabels", MODEL_LABELS, NULL},
+                                    {"externalURL", MODEL_STR, NULL},
+                                    {0}};
+
+static struct tplkv read_kv(const json *v, struct arena *mem)
 {
-    const char *what = json_is_object(v)   ? "object"
-                       : json_is_array(v)  ? "array"
-                       : json_is_string(v) ? "string"
-                       : json_is_bool(v)   ? "bool"
-                                           : "number";
-    return err_set(err, ERR_INVALID, "json: cannot unmarshal %s into Go struct field %s of type %s",
-                   what, field, type);
+    struct label *items = json_is_null(v) ? NULL : json_labels(v, mem);
+    return (struct tplkv){items, items ? label_sort_unique(items, json_count(v)) : 0};
 }
 
-static bool read_str(const json *object, const char *key, const char *field, str *ret,
-                     struct err *err)
+static bool read_time(const json *v, struct arena *mem, struct gotime *ret, struct err *err)
 {
-    const json *v = json_get_nocase(object, str_c(key));
-    if (json_is_null(v))
-        return true;
-    if (!json_is_string(v))
-        return wrong_type(v, field, "string", err);
-    *ret = json_str(v);
-    return true;
-}
-
-static bool read_kv(const json *object, const char *key, const char *field, struct arena *mem,
-                    struct tplkv *ret, struct err *err)
-{
-    const json *v = json_get_nocase(object, str_c(key));
-    if (json_is_null(v))
-        return true;
-    if (!json_is_object(v))
-        return wrong_type(v, field, "template.KV", err);
-    struct label *items = arena_array(mem, struct label, json_count(v) + 1);
-    size_t n = 0;
-    json_each (member, v) {
-        if (!json_is_string(member) && !json_is_null(member))
-            return wrong_type(member, field, "string", err);
-        items[n++] = (struct label){json_key(member), json_str(member)};
-    }
-    *ret = (struct tplkv){items, label_sort_unique(items, n)};
-    return true;
-}
-
-static bool read_time(const json *object, const char *key, struct arena *mem, struct gotime *ret,
-                      struct err *err)
-{
-    const json *v = json_get_nocase(object, str_c(key));
     *ret = gotime_zero();
-    if (json_is_null(v))
-        return true;
-    if (!json_is_string(v))
-        return err_set(err, ERR_INVALID, "Time.UnmarshalJSON: input is not a JSON string");
-    return gotime_parse(S("2006-01-02T15:04:05Z07:00"), json_str(v), mem, ret, err);
+    return json_is_null(v) ||
+           gotime_parse(S("2006-01-02T15:04:05Z07:00"), json_str(v), mem, ret, err);
 }
 
 static bool read_alert(const json *v, struct arena *mem, struct tpldata_alert *ret, struct err *err)
 {
-    *ret = (struct tpldata_alert){.starts_at = gotime_zero(), .ends_at = gotime_zero()};
-    if (json_is_null(v))
-        return true;
-    if (!json_is_object(v))
-        return wrong_type(v, "Data.alerts", "template.Alert", err);
-    return read_str(v, "status", "Data.alerts.status", &ret->status, err) &&
-           read_kv(v, "labels", "Data.alerts.labels", mem, &ret->labels, err) &&
-           read_kv(v, "annotations", "Data.alerts.annotations", mem, &ret->annotations, err) &&
-           read_time(v, "startsAt", mem, &ret->starts_at, err) &&
-           read_time(v, "endsAt", mem, &ret->ends_at, err) &&
-           read_str(v, "generatorURL", "Data.alerts.generatorURL", &ret->generator_url, err) &&
-           read_str(v, "fingerprint", "Data.alerts.fingerprint", &ret->fingerprint, err);
-}
-
-static bool read_alerts(const json *object, struct arena *mem, struct tpldata *d, struct err *err)
-{
-    const json *v = json_get_nocase(object, S("alerts"));
-    if (json_is_null(v))
-        return true;
-    if (!json_is_array(v))
-        return wrong_type(v, "Data.alerts", "template.Alerts", err);
-    struct tpldata_alert *alerts = arena_array(mem, struct tpldata_alert, json_count(v) + 1);
-    d->alerts = alerts;
-    json_each (item, v) {
-        if (!read_alert(item, mem, &alerts[d->alert_count++], err))
-            return false;
-    }
-    return true;
+    *ret = (struct tpldata_alert){.status = member_text(v, "status"),
+                                  .labels = read_kv(member(v, "labels"), mem),
+                                  .annotations = read_kv(member(v, "annotations"), mem),
+                                  .generator_url = member_text(v, "generatorURL"),
+                                  .fingerprint = member_text(v, "fingerprint")};
+    return read_time(member(v, "startsAt"), mem, &ret->starts_at, err) &&
+           read_time(member(v, "endsAt"), mem, &ret->ends_at, err);
 }
 
 bool template_data_parse(str text, struct arena *mem, struct tpldata *ret, struct err *err)
 {
-    const json *v = json_parse(text, false, mem, err);
-    *ret = (struct tpldata){0};
-    if (!v)
+    const json *v = json_parse(text, false, mem, err), *list = member(v, "alerts");
+    if (!v || !model_check(DATA, v, err))
         return false;
-    if (json_is_null(v))
-        return true;
-    if (!json_is_object(v))
-        return wrong_type(v, "value", "template.Data", err);
-    // Upstream ignores this member, so another type is no error.
-    ret->group_key = json_str(json_get_nocase(v, S("groupKey")));
-    return read_str(v, "receiver", "Data.receiver", &ret->receiver, err) &&
-           read_str(v, "status", "Data.status", &ret->status, err) &&
-           read_alerts(v, mem, ret, err) &&
-           read_str(v, "notification_reason", "Data.notification_reason", &ret->notification_reason,
-                    err) &&
-           read_kv(v, "groupLabels", "Data.groupLabels", mem, &ret->group_labels, err) &&
-           read_kv(v, "commonLabels", "Data.commonLabels", mem, &ret->common_labels, err) &&
-           read_kv(v, "commonAnnotations", "Data.commonAnnotations", mem, &ret->common_annotations,
-                   err) &&
-           read_kv(v, "routeLabels", "Data.routeLabels", mem, &ret->route_labels, err) &&
-           read_str(v, "externalURL", "Data.externalURL", &ret->external_url, err);
+    struct tpldata_alert *alerts = arena_array(mem, struct tpldata_alert, json_count(list) + 1);
+    *ret = (struct tpldata){.receiver = member_text(v, "receiver"),
+                            .status = member_text(v, "status"),
+                            .alerts = json_is_null(list) ? NULL : alerts,
+                            .group_key = member_text(v, "groupKey"),
+                            .notification_reason = member_text(v, "notification_reason"),
+                            .group_labels = read_kv(member(v, "groupLabels"), mem),
+                            .common_labels = read_kv(member(v, "commonLabels"), mem),
+                            .common_annotations = read_kv(member(v, "commonAnnotations"), mem),
+                            .route_labels = read_kv(member(v, "routeLabels"), mem),
+                            .external_url = member_text(v, "externalURL")};
+    json_each (item, list) {
+        if (!read_alert(item, mem, &alerts[ret->alert_count++], err))
+            return false;
+    }
+    return true;
 }
 
 // ---- the sample --------------------------------------------------------------------------------

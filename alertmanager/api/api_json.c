@@ -105,14 +105,6 @@ void json_put_api_alert(struct json_writer *w, struct am *am, const struct alert
     w->escape = outside;
 }
 
-static void put_annotations(struct json_writer *w, const struct silence *s)
-{
-    json_member_object(w, "annotations");
-    for (size_t i = 0; i < s->annotation_count; i++)
-        json_put_pair(w, s->annotations[i].key, s->annotations[i].value);
-    json_object_end(w);
-}
-
 void json_put_silence(struct json_writer *w, const struct silence *s, time_ns now)
 {
     enum json_escape outside = w->escape;
@@ -123,8 +115,10 @@ void json_put_silence(struct json_writer *w, const struct silence *s, time_ns no
     json_member_str(w, "state", silence_state_str(silence_state(s, now)));
     json_object_end(w);
     json_member_time(w, "updatedAt", s->updated_at, 0);
-    if (s->annotation_count)
-        put_annotations(w, s);
+    if (s->annotation_count) {
+        json_put_key(w, S("annotations"));
+        json_put_label_array(w, s->annotations, s->annotation_count);
+    }
     json_member_str(w, "comment", s->comment);
     json_member_str(w, "createdBy", s->created_by);
     json_member_nonempty(w, "user", s->user);

@@ -2,7 +2,7 @@
 // Times and URIs as the API's schema accepts them.
 #include "alertmanager/api/api.h"
 
-#include "alertmanager/api/schema_time.h"
+#include "alertmanager/api/schema.h"
 #include "base/text/bytes16.h"
 
 // RFC 3339, which almost every sender uses, has a fast path.

@@ -201,7 +201,8 @@ static void put_silence(struct writer *w)
     if (s->set_count > 0)
         put_matchers(w, ITEM(2, "matchers"), &s->sets[0]);
     for (size_t i = 0; i < s->annotation_count && !w->is_v1; i++)
-        message_put_entry(m, ONE(3, "annotations"), s->annotations[i].key, s->annotations[i].value);
+        message_put_entry(m, ONE(3, "annotations"), s->annotations[i].name,
+                          s->annotations[i].value);
     message_put_time(m, ONE(4, "startsAt"), s->starts_at);
     message_put_time(m, ONE(5, "endsAt"), s->ends_at);
     message_put_time(m, ONE(6, "updatedAt"), s->updated_at);

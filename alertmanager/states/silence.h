@@ -33,10 +33,6 @@ struct silences;
 #define SILENCE_MATCHERS_MAX 1000
 #define SILENCE_STEP_MAX     DUR_MS(1)
 
-struct silence_annotation {
-    str key, value;
-};
-
 struct silence_occurrence {
     time_ns starts_at, ends_at;
     time_ns valid_until; // from then on, the entry may have another current or next occurrence
@@ -61,8 +57,8 @@ struct silence {
     time_ns starts_at, ends_at, updated_at;
     time_ns expires_at; // ends_at + retention, when it is garbage collected; may be TIME_UNSET
     str created_by, comment;
-    str user; // as the web server authenticated it; may be empty
-    const struct silence_annotation *annotations; // sorted by key
+    str user;                        // as the web server authenticated it; may be empty
+    const struct label *annotations; // sorted by key
     size_t annotation_count;
     bool is_inert;         // the silence is invalid: it is stored and forwarded, but mutes nothing
     const char *inert_why; // "invalid matcher", "no matchers", …; NULL unless inert
@@ -152,7 +148,7 @@ struct silence_input {
     time_ns starts_at; // TIME_UNSET: now
     time_ns ends_at;   // TIME_UNSET is invalid
     str created_by, comment, user;
-    const struct silence_annotation *annotations; // the keys must be unique
+    const struct label *annotations; // the keys must be unique
     size_t annotation_count;
 };
 

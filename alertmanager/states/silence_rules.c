@@ -234,7 +234,7 @@ static bool check_texts(const struct silence_input *in, struct err *err)
     bool is_valid = utf8_is_valid(in->created_by) && utf8_is_valid(in->comment);
     for (size_t i = 0; i < in->annotation_count; i++)
         is_valid &=
-            utf8_is_valid(in->annotations[i].key) && utf8_is_valid(in->annotations[i].value);
+            utf8_is_valid(in->annotations[i].name) && utf8_is_valid(in->annotations[i].value);
     return is_valid || err_set(err, ERR_INVALID, "author, comment or annotations are not UTF-8");
 }
 

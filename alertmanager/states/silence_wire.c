@@ -174,39 +174,16 @@ static str text_in_record(const struct silence_stored *s, str text)
     return str_slice(s->record, at, at + text.n);
 }
 
-struct annotation_at {
-    struct silence_annotation pair;
-    size_t at;
-};
-
-static int annotation_cmp(const void *a, const void *b)
+static void annotations_read(struct silence_stored *s, const Silencepb__Silence *in)
 {
-    const struct annotation_at *x = a, *y = b;
-    int order = str_cmp(x->pair.key, y->pair.key);
-    return order ? order : (x->at > y->at) - (x->at < y->at);
-}
-
-static void annotations_read(struct silence_stored *s, const Silencepb__Silence *in,
-                             struct arena *scratch)
-{
-    size_t given = in->n_annotations, count = 0;
-    if (given == 0)
+    if (in->n_annotations == 0)
         return;
-    struct annotation_at *sorted = arena_array(scratch, struct annotation_at, given);
-    for (size_t i = 0; i < given; i++) {
-        const Silencepb__AnnotationEntry *a = in->annotations[i];
-        sorted[i] = (struct annotation_at){{annotation_key(a), annotation_value(a)}, i};
-    }
-    qsort(sorted, given, sizeof(*sorted), annotation_cmp);
-    struct silence_annotation *out = arena_array(&s->mem, struct silence_annotation, given);
-    for (size_t i = 0; i < given; i++) { // if a key repeats, the last value wins
-        if (i + 1 < given && str_eq(sorted[i].pair.key, sorted[i + 1].pair.key))
-            continue;
-        out[count++] = (struct silence_annotation){text_in_record(s, sorted[i].pair.key),
-                                                   text_in_record(s, sorted[i].pair.value)};
-    }
-    s->pub.annotations = out;
-    s->pub.annotation_count = count;
+    struct label *all = arena_array(&s->mem, struct label, in->n_annotations);
+    for (size_t i = 0; i < in->n_annotations; i++)
+        all[i] = (struct label){text_in_record(s, annotation_key(in->annotations[i])),
+                                text_in_record(s, annotation_value(in->annotations[i]))};
+    s->pub.annotations = all;
+    s->pub.annotation_count = label_sort_unique(all, in->n_annotations);
 }
 
 // An absent timestamp means 1970, as in upstream.
@@ -215,7 +192,7 @@ static time_ns timestamp_read(const Silencepb__Timestamp *t)
     return t ? pb_time(t->seconds, t->nanos) : 0;
 }
 
-static struct silence_stored *stored_make(const Silencepb__MeshSilence *m, struct arena *scratch)
+static struct silence_stored *stored_make(const Silencepb__MeshSilence *m)
 {
     const Silencepb__Silence *in = m->silence;
     struct silence_stored *s = mem_new(struct silence_stored);
@@ -232,7 +209,7 @@ static struct silence_stored *stored_make(const Silencepb__MeshSilence *m, struc
     s->pub.ends_at = timestamp_read(in->ends_at);
     s->pub.updated_at = timestamp_read(in->updated_at);
     s->pub.expires_at = m->expires_at ? timestamp_read(m->expires_at) : TIME_UNSET;
-    annotations_read(s, in, scratch);
+    annotations_read(s, in);
     sets_read(s, in);
     return s;
 }
@@ -258,7 +235,7 @@ struct silence_stored *silence_decode(str record, struct arena *scratch, struct 
                 STORE_RECORD_BYTES_MAX);
         return NULL;
     }
-    return stored_make(m, scratch);
+    return stored_make(m);
 }
 
 void silence_stored_free(struct silence_stored *s)
@@ -314,13 +291,12 @@ static Silencepb__MatcherSet *set_write(const struct silence_matcher_set *in, st
     return set;
 }
 
-static Silencepb__AnnotationEntry *annotation_write(const struct silence_annotation *in,
-                                                    struct arena *mem)
+static Silencepb__AnnotationEntry *annotation_write(const struct label *in, struct arena *mem)
 {
     Silencepb__AnnotationEntry *a = arena_new(mem, Silencepb__AnnotationEntry);
     silencepb__annotation_entry__init(a);
     a->has_key_case = SILENCEPB__ANNOTATION_ENTRY__HAS_KEY_KEY;
-    a->key = pb_bytes(in->key);
+    a->key = pb_bytes(in->name);
     a->has_value_case = SILENCEPB__ANNOTATION_ENTRY__HAS_VALUE_VALUE;
     a->value = pb_bytes(in->value);
     return a;

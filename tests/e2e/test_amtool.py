@@ -132,7 +132,7 @@ def template_render(a):
     a.expect(render + [text + "x", "--template.data=none"], 1, "", "open none: no such file or directory")
     a.write("number.json", '{"status": 3}')
     a.expect(render + [text + "x", "--template.data=number.json"], 1, "",
-             "json: cannot unmarshal number into Go struct field Data.status of type string")
+             "status: expected a string")
     a.expect(["template", "render", "--template.glob=[", text + "x"], 1, "", "syntax error in pattern")
     a.expect(["template", "render"], 1, "", "required flag(s) '--template.glob', '--template.text' not provided")
     a.expect(render + [text + "x", "--template.type=pdf"], 1, "", "enum value must be one of html,text, got 'pdf'")

@@ -53,10 +53,9 @@ static inline struct silence_input case_silence(const cJSON *v, time_ns now, str
         out[0] = case_matcher_set(old, mem);
     const cJSON *annotations = case_get(v, "annotations");
     size_t annotation_count = (size_t)cJSON_GetArraySize(annotations), at = 0;
-    struct silence_annotation *pairs =
-        arena_array(mem, struct silence_annotation, annotation_count);
+    struct label *pairs = arena_array(mem, struct label, annotation_count);
     for (const cJSON *a = annotations ? annotations->child : NULL; a; a = a->next)
-        pairs[at++] = (struct silence_annotation){str_c(a->string), case_text(a, mem)};
+        pairs[at++] = (struct label){str_c(a->string), case_text(a, mem)};
     return (struct silence_input){
         .id = case_get_text(v, "id", mem),
         .sets = out,

@@ -105,7 +105,7 @@ static const char *check_silence(const struct story *t, const struct silence *s,
         return case_fail(t->mem, "%s: wrong comment or annotations", want->string);
     for (size_t i = 0; i < s->annotation_count; i++) {
         const cJSON *value =
-            case_get(case_get(want, "annotations"), arena_c(t->mem, s->annotations[i].key));
+            case_get(case_get(want, "annotations"), arena_c(t->mem, s->annotations[i].name));
         if (!value || !str_eq(s->annotations[i].value, case_text(value, t->mem)))
             return case_fail(t->mem, "%s: wrong annotation", want->string);
     }

@@ -373,8 +373,7 @@ static void what_stands_before_a_mistake_is_imported(void **state)
     static const struct {
         const char *text, *out, *error;
     } ROWS[] = {
-        {"[{\"comment\":\"a\"},5]", "new-a\n",
-         "json: cannot unmarshal number into Go value of type models.PostableSilence"},
+        {"[{\"comment\":\"a\"},5]", "new-a\n", "expected an object"},
         {"[{\"comment\":\"a\"} {}]", "new-a\n", "invalid character '{' at byte 17"},
         {"[{\"comment\":\"a\"},{\"comm", "new-a\n", "unexpected EOF in JSON input"},
         {"{\"comment\":\"a\"}", "", "the input must be a list of silences"},

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What amtool makes of the API's objects: checks, JSON written back, tables.
 #include "alertmanager/amtool/output.h"
-#include "alertmanager/api/schema_time.h"
+#include "alertmanager/api/schema.h"
 #include "tests/support/check.h"
 
 static const json *parse(const char *text, struct arena *mem)
@@ -24,25 +24,25 @@ static void check_written(const struct model *m, const char *text, const char *w
 static void objects_are_written_back_in_the_client_s_order(void **state)
 {
     (void)state;
-    check_written(&MODEL_CLUSTER, "{\"status\":\"ready\",\"more\":1,\"peers\":[]}",
+    check_written(MODEL_CLUSTER, "{\"status\":\"ready\",\"more\":1,\"peers\":[]}",
                   "{\"peers\":[],\"status\":\"ready\"}");
-    check_written(&MODEL_CLUSTER, "null", "null");
-    check_written(&MODEL_CLUSTER, "{\"name\":\"<n>\",\"peers\":[{\"name\":\"p\"}]}",
+    check_written(MODEL_CLUSTER, "null", "null");
+    check_written(MODEL_CLUSTER, "{\"name\":\"<n>\",\"peers\":[{\"name\":\"p\"}]}",
                   "{\"name\":\"\\u003cn\\u003e\",\"peers\":[{\"address\":null,\"name\":\"p\"}],"
                   "\"status\":null}");
-    check_written(&MODEL_ALERT,
+    check_written(MODEL_ALERT,
                   "{\"labels\":{\"b\":\"2\",\"a\":\"1\",\"b\":\"3\"},"
                   "\"generatorURL\":\"\",\"startsAt\":\"2024-01-01T00:00:00+01:00\"}",
                   "{\"annotations\":null,\"endsAt\":null,\"fingerprint\":null,\"receivers\":null,"
                   "\"startsAt\":\"2024-01-01T00:00:00.000+01:00\",\"status\":null,"
                   "\"updatedAt\":null,\"labels\":{\"a\":\"1\",\"b\":\"3\"}}");
-    check_written(&MODEL_NEW_SILENCE,
+    check_written(MODEL_NEW_SILENCE,
                   "{\"id\":\"\",\"status\":{\"state\":\"active\"},\"annotations\":{},"
                   "\"matchers\":[{\"name\":\"a\",\"value\":\"b\",\"isRegex\":false}]}",
                   "{\"comment\":null,\"createdBy\":null,\"endsAt\":null,\"matchers\":[{"
                   "\"isRegex\":false,\"name\":\"a\",\"value\":\"b\"}],\"startsAt\":null}");
     check_written(
-        &MODEL_ALERT,
+        MODEL_ALERT,
         "{\"status\":{\"inhibitedBy\":[],\"silencedBy\":[\"x\"],\"state\":\"active\"},"
         "\"receivers\":[{\"name\":\"t\",\"labels\":{}}]}",
         "{\"annotations\":null,\"endsAt\":null,\"fingerprint\":null,"
@@ -59,7 +59,7 @@ static void changes_take_the_place_of_members(void **state)
     struct json_writer w = {.out = &out};
     const struct model_change changes[] = {{S("id"), S("\"\"")}, {S("comment"), S("\"c\"")}};
     const json *v = parse("{\"id\":\"x\",\"comment\":\"old\",\"createdBy\":\"me\"}", &mem);
-    model_put(&w, &MODEL_NEW_SILENCE, v, changes, 2);
+    model_put(&w, MODEL_NEW_SILENCE, v, changes, 2);
     check_str(buf_str(&out), S("{\"comment\":\"c\",\"createdBy\":\"me\",\"endsAt\":null,"
                                "\"matchers\":null,\"startsAt\":null}"));
     arena_done(&mem);
@@ -72,30 +72,18 @@ static void wrong_types_are_found(void **state)
         const struct model *model;
         const char *text, *error;
     } ROWS[] = {
-        {&MODEL_ALERT, "[]",
-         "json: cannot unmarshal array into Go value of type "
-         "models.GettableAlert"},
-        {&MODEL_ALERT, "{\"fingerprint\":1}",
-         "json: cannot unmarshal number into Go struct field "
-         "GettableAlert.fingerprint of type string"},
-        {&MODEL_ALERT, "{\"labels\":{\"a\":true}}",
-         "json: cannot unmarshal bool into Go struct field GettableAlert.labels of type string"},
-        {&MODEL_ALERT, "{\"labels\":[]}",
-         "json: cannot unmarshal array into Go struct field "
-         "GettableAlert.labels of type map[string]string"},
-        {&MODEL_ALERT, "{\"status\":{\"mutedBy\":\"x\"}}",
-         "json: cannot unmarshal string into Go struct field AlertStatus.mutedBy of type []string"},
-        {&MODEL_ALERT, "{\"status\":\"x\"}",
-         "json: cannot unmarshal string into Go value of type "
-         "models.AlertStatus"},
-        {&MODEL_ALERT, "{\"receivers\":{}}",
-         "json: cannot unmarshal object into Go value of type "
-         "models.ReceiverReferences"},
-        {&MODEL_ALERT, "{\"STARTSAT\":\"x\"}",
-         "parsing time \"x\" as \"2006-01-02\": cannot parse \"x\" as \"2006\""},
-        {&MODEL_SILENCE, "{\"matchers\":[{\"isRegex\":\"no\"}]}",
-         "json: cannot unmarshal string into Go struct field Matcher.isRegex of type bool"},
-        {&MODEL_SILENCE, "{\"endsAt\":null,\"matchers\":[null]}", ""},
+        {MODEL_ALERT, "[]", "expected an object"},
+        {MODEL_ALERT, "{\"fingerprint\":1}", "fingerprint: expected a string"},
+        {MODEL_ALERT, "{\"labels\":{\"a\":true}}", "labels: expected a string"},
+        {MODEL_ALERT, "{\"labels\":[]}", "labels: expected an object"},
+        {MODEL_ALERT, "{\"status\":{\"mutedBy\":\"x\"}}", "status: mutedBy: expected a list"},
+        {MODEL_ALERT, "{\"status\":\"x\"}", "status: expected an object"},
+        {MODEL_ALERT, "{\"receivers\":{}}", "receivers: expected a list"},
+        {MODEL_ALERT, "{\"STARTSAT\":\"x\"}",
+         "startsAt: parsing time \"x\" as \"2006-01-02\": cannot parse \"x\" as \"2006\""},
+        {MODEL_SILENCE, "{\"matchers\":[{\"isRegex\":\"no\"}]}",
+         "matchers: isRegex: expected true or false"},
+        {MODEL_SILENCE, "{\"endsAt\":null,\"matchers\":[null]}", ""},
     };
     for (size_t i = 0; i < ARRAY_LEN(ROWS); i++) {
         struct arena mem = {0};
