@@ -242,16 +242,11 @@ void am_history_muted(void *owner, const struct route *route, const struct label
 
 // ---- notifications -----------------------------------------------------------------------------
 
-static bool is_shown(const struct notify_alert *a)
-{
-    return role_is_fact(a->role);
-}
-
 static bool have_all(const struct notify_alerts *alerts, str name, str value)
 {
     for (size_t i = 0; i < alerts->count; i++) {
         const struct notify_alert *a = &alerts->items[i];
-        if (is_shown(a) && !str_eq(labels_value(a->labels, name, NULL), value))
+        if (role_is_fact(a->role) && !str_eq(labels_value(a->labels, name, NULL), value))
             return false;
     }
     return true;

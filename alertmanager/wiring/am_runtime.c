@@ -249,12 +249,6 @@ static void on_drained(void *owner)
         am->stop.on_runtime_drained(am);
 }
 
-static void free_oldest(struct am *am)
-{
-    if (list_length(&am->reload.retired) > RETIRED_MAX)
-        am_runtime_free(list_item(am->reload.retired.next, struct am_runtime, node));
-}
-
 // A receiver that is gone may only have been renamed, so its requests are awaited.
 static bool has_other_connection(const struct integration *in, const void *config)
 {
@@ -282,5 +276,7 @@ void am_runtime_retire(struct am_runtime *r)
     dispatcher_forget_alerts(r->dispatcher);
     abandon_outdated_requests(r->am);
     inhibitor_free(take(&r->inhibitor));
-    free_oldest(r->am);
+    struct list *retired = &r->am->reload.retired;
+    if (list_length(retired) > RETIRED_MAX)
+        am_runtime_free(list_item(retired->next, struct am_runtime, node));
 }

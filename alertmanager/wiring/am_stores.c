@@ -8,70 +8,6 @@
 
 // ---- the table ---------------------------------------------------------------------------------
 
-static void maintain_nflog(struct am *am)
-{
-    nflog_maintain(am->nflog, NULL, NULL);
-}
-
-static void close_nflog(struct am *am, file_done_fn *on_closed)
-{
-    nflog_close(am->nflog, on_closed, am);
-}
-
-static void maintain_silences(struct am *am)
-{
-    silences_maintain(am->silences, NULL, NULL);
-}
-
-static void close_silences(struct am *am, file_done_fn *on_closed)
-{
-    silences_close(am->silences, on_closed, am);
-}
-
-static void maintain_alerts(struct am *am)
-{
-    if (am->stores.alert_log)
-        alert_log_compact(am->stores.alert_log);
-}
-
-static void close_alerts(struct am *am, file_done_fn *on_closed)
-{
-    alert_log_close(am->stores.alert_log, on_closed, am);
-}
-
-static void maintain_acks(struct am *am)
-{
-    if (am->acks)
-        acks_maintain(am->acks);
-}
-
-static void close_acks(struct am *am, file_done_fn *on_closed)
-{
-    acks_close(am->acks, on_closed, am);
-}
-
-static void maintain_ledger(struct am *am)
-{
-    ledger_gc(&am->ledger);
-    if (am->stores.ledger_file)
-        ledger_file_compact(am->stores.ledger_file);
-}
-
-static void close_ledger(struct am *am, file_done_fn *on_closed)
-{
-    ledger_file_close(am->stores.ledger_file, on_closed, am);
-}
-
-static void maintain_waits(struct am *am)
-{
-    waits_maintain(am->waits);
-}
-
-static void close_waits(struct am *am, file_done_fn *on_closed)
-{
-    waits_close(am->waits, on_closed, am);
-}
-
 const struct am_store AM_STORES[AM_STORE_COUNT] = {
     [AM_STORE_NFLOG] =
         {
@@ -80,8 +16,6 @@ const struct am_store AM_STORES[AM_STORE_COUNT] = {
             .unwritable_effect = "The notification log cannot be written to disk: a restart may "
                                  "cause duplicate notifications.",
             .loss_effect = "Notifications may be sent again.",
-            .maintain = maintain_nflog,
-            .close = close_nflog,
         },
     [AM_STORE_SILENCES] =
         {
@@ -91,8 +25,6 @@ const struct am_store AM_STORES[AM_STORE_COUNT] = {
                                  "ones are rejected, and a restart may undo recent changes.",
             .loss_effect =
                 "Check the silences: unless a peer has them, some may be missing or outdated.",
-            .maintain = maintain_silences,
-            .close = close_silences,
         },
     [AM_STORE_ALERTS] =
         {
@@ -103,8 +35,6 @@ const struct am_store AM_STORES[AM_STORE_COUNT] = {
                 "until they are sent again, and resolved notifications may be lost.",
             .loss_effect =
                 "Missing alerts are not notified, not even as resolved, until they are sent again.",
-            .maintain = maintain_alerts,
-            .close = close_alerts,
         },
     [AM_STORE_ACKS] =
         {
@@ -114,8 +44,6 @@ const struct am_store AM_STORES[AM_STORE_COUNT] = {
                                  "and a restart may undo recent changes.",
             .loss_effect = "Check the acknowledgements: unless a peer has them, some may be "
                            "missing or outdated.",
-            .maintain = maintain_acks,
-            .close = close_acks,
         },
     [AM_STORE_LEDGER] =
         {
@@ -125,8 +53,6 @@ const struct am_store AM_STORES[AM_STORE_COUNT] = {
                 "Delivery state is kept in memory only: a restart may lose notifications about "
                 "alerts that resolved while their receiver was failing.",
             .loss_effect = "Notifications that were owed about resolved alerts may be lost.",
-            .maintain = maintain_ledger,
-            .close = close_ledger,
         },
     [AM_STORE_WAITS] =
         {
@@ -135,8 +61,6 @@ const struct am_store AM_STORES[AM_STORE_COUNT] = {
             .unwritable_effect = "The waits of escalations are kept in memory only: unless a peer "
                                  "has them, they begin again after a restart.",
             .loss_effect = "Unless a peer has them, the waits of escalations begin again.",
-            .maintain = maintain_waits,
-            .close = close_waits,
         },
 };
 
@@ -145,8 +69,16 @@ const struct am_store AM_STORES[AM_STORE_COUNT] = {
 static void on_maintenance(void *owner)
 {
     struct am *am = owner;
-    for (size_t i = 0; i < AM_STORE_COUNT; i++)
-        AM_STORES[i].maintain(am);
+    nflog_maintain(am->nflog, NULL, NULL);
+    silences_maintain(am->silences, NULL, NULL);
+    if (am->stores.alert_log)
+        alert_log_compact(am->stores.alert_log);
+    if (am->acks)
+        acks_maintain(am->acks);
+    ledger_gc(&am->ledger);
+    if (am->stores.ledger_file)
+        ledger_file_compact(am->stores.ledger_file);
+    waits_maintain(am->waits);
     egress_gc(&am->delivery.egress, env_mono(am->env));
     env_timer_after(am->env, &am->stores.maintenance_timer, am->opt.data_maintenance_interval);
 }
@@ -161,14 +93,20 @@ size_t am_stores_open_count(const struct am_stores *stores)
 
 void am_stores_close(struct am *am, file_done_fn *on_closed)
 {
-    static const enum am_store_id ORDER[AM_STORE_COUNT] = {AM_STORE_ALERTS, AM_STORE_LEDGER,
-                                                           AM_STORE_WAITS,  AM_STORE_ACKS,
-                                                           AM_STORE_NFLOG,  AM_STORE_SILENCES};
+    const struct journal_stats *const *is_open = am->stores.journals;
     env_timer_cancel(am->env, &am->stores.maintenance_timer);
-    for (size_t i = 0; i < AM_STORE_COUNT; i++) {
-        if (am->stores.journals[ORDER[i]])
-            AM_STORES[ORDER[i]].close(am, on_closed);
-    }
+    if (is_open[AM_STORE_ALERTS])
+        alert_log_close(am->stores.alert_log, on_closed, am);
+    if (is_open[AM_STORE_LEDGER])
+        ledger_file_close(am->stores.ledger_file, on_closed, am);
+    if (is_open[AM_STORE_WAITS])
+        waits_close(am->waits, on_closed, am);
+    if (is_open[AM_STORE_ACKS])
+        acks_close(am->acks, on_closed, am);
+    if (is_open[AM_STORE_NFLOG])
+        nflog_close(am->nflog, on_closed, am);
+    if (is_open[AM_STORE_SILENCES])
+        silences_close(am->silences, on_closed, am);
 }
 
 bool am_stores_disk_hangs(const struct am_stores *stores)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // am_stores.h: the six stores that keep state on disk, each in a snapshot and its journals.
 //
-// Maintenance, health problems, metrics and the shutdown all iterate over AM_STORES. The program
+// Health problems and metrics iterate over AM_STORES. The program
 // does not start without the notification log and the silences; it runs without any of the others.
 #pragma once
 #include "alertmanager/states/alert_log.h"
@@ -26,8 +26,6 @@ struct am_store {
     const char *file;              // the snapshot's name under --storage.path
     const char *unwritable_effect; // what users are shown while the disk rejects writes
     const char *loss_effect;       // what users are shown after stored records were lost
-    void (*maintain)(struct am *); // drops what has expired, and compacts the journals if any
-    void (*close)(struct am *, file_done_fn *on_closed); // only for a store that is open
 };
 
 extern const struct am_store AM_STORES[AM_STORE_COUNT];

@@ -8,22 +8,15 @@
 
 static const double SIZE_BUCKETS[] = {100, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8};
 
-// ---- tables ------------------------------------------------------------------------------------
-
 // ---- HTTP --------------------------------------------------------------------------------------
 
 static str method_label(str method, char room[8])
 {
-    static const char *const known[] = {"GET",   "POST",  "PUT",     "DELETE", "HEAD",
-                                        "PATCH", "TRACE", "OPTIONS", "CONNECT"};
-    for (size_t i = 0; i < ARRAY_LEN(known); i++) {
-        if (!str_eq(method, str_c(known[i])))
-            continue;
-        for (size_t j = 0; j < method.n; j++)
-            room[j] = (char)(method.p[j] | 0x20);
-        return str_from(room, method.n);
-    }
-    return S("unknown");
+    if (!str_is_one_of(method, "GET POST PUT DELETE HEAD PATCH TRACE OPTIONS CONNECT"))
+        return S("unknown");
+    for (size_t i = 0; i < method.n; i++)
+        room[i] = char_to_lower(method.p[i]);
+    return str_from(room, method.n);
 }
 
 void am_metrics_http(struct am_metrics *m, const char *handler, str method, int status, dur_ns took)
@@ -76,9 +69,8 @@ static void collect_http(struct metrics *r, const struct am_web *web)
 
 // ---- alerts ------------------------------------------------------------------------------------
 
-static void on_alert(void *owner, struct alert *a, bool is_created)
+static void on_alert(UNUSED void *owner, UNUSED struct alert *a, UNUSED bool is_created)
 {
-    (void)owner, (void)a, (void)is_created;
 }
 
 static void on_limited(void *owner, const struct alert *a)

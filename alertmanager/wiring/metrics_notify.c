@@ -54,18 +54,9 @@ struct notify_counters *am_counters(void *owner, const struct integration *integ
     return &find_counted(am, integration->ops->name, receiver)->counters;
 }
 
-static void counted_free(struct counted_integration *c)
-{
-    mem_free((char *)c->integration.p);
-    mem_free((char *)c->receiver.p);
-    mem_free(c);
-}
-
 static void drop_counted(struct am_metrics *m)
 {
-    map_each (struct counted_integration, c, &m->counted)
-        counted_free(c);
-    map_clear(&m->counted);
+    am_metrics_free_notifications(m);
     metric_remove_all(m->notifications);
     metric_remove_all(m->notifications_failed);
     metric_remove_all(m->notification_requests);
@@ -201,7 +192,10 @@ void am_metrics_register_notifications(struct am_metrics *m)
 
 void am_metrics_free_notifications(struct am_metrics *m)
 {
-    map_each (struct counted_integration, c, &m->counted)
-        counted_free(c);
+    map_each (struct counted_integration, c, &m->counted) {
+        mem_free((char *)c->integration.p);
+        mem_free((char *)c->receiver.p);
+        mem_free(c);
+    }
     map_done(&m->counted);
 }
