@@ -41,15 +41,6 @@ bool alert_log_is_durable(struct alert_log *log, struct waiter *w)
 
 // ---- compaction ---------------------------------------------------------------------------------
 
-static void marshal_alert(struct alert_log *log, const struct alert *a, struct buf *out)
-{
-    encode(log, a, log->number);
-    if (log->record.is_full)
-        log->stats.left_out++;
-    else
-        frames_put(out, buf_str(&log->record));
-}
-
 // Appends the next part of the snapshot; returns false after the last alert. Each alert is written
 // as it is now, not as it was when the compaction began, because resends change alerts without a
 // journal record. Each gets the sequence number of the newest journal record, so that at loading it
@@ -63,7 +54,11 @@ static bool marshal(void *owner, bool is_first, struct buf *out)
         const struct alert *a = log->holder.next(log->holder.owner, &log->snapshot_cursor);
         if (!a)
             return false;
-        marshal_alert(log, a, out);
+        encode(log, a, log->number);
+        if (log->record.is_full)
+            log->stats.left_out++;
+        else
+            frames_put(out, buf_str(&log->record));
     }
     return true;
 }

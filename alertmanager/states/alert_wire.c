@@ -2,6 +2,7 @@
 #include "alertmanager/states/alert_wire.h"
 
 #include "base/core/utf8.h"
+#include "base/text/codec/pb_wire.h"
 
 enum { FLAG_TIMEOUT = 1, FLAG_OVER = 2, FLAG_NOTED = 4, FLAG_END_NOTED = 8, FLAGS_KNOWN = 15 };
 
@@ -78,11 +79,6 @@ void alert_record_encode(const struct alert *a, uint64_t number, struct buf *out
 
 // ---- decoding ----------------------------------------------------------------------------------
 
-static str take_text(struct cursor *c)
-{
-    return cursor_bytes(c, cursor_uvarint(c));
-}
-
 static struct zoned_time take_time(struct cursor *c)
 {
     time_ns t = (time_ns)cursor_be(c, 8);
@@ -99,8 +95,8 @@ size_t alert_wire_take_labels(struct cursor *c, struct arena *mem, struct label 
         return 0;
     struct label *labels = arena_alloc_raw(mem, (count + 1) * sizeof(*labels));
     for (size_t i = 0; i < count && !c->failed; i++) {
-        labels[i].name = take_text(c);
-        labels[i].value = take_text(c);
+        labels[i].name = pb_read_bytes(c);
+        labels[i].value = pb_read_bytes(c);
         if (!label_name_is_valid(NAME_UTF8, labels[i].name) || !utf8_is_valid(labels[i].value) ||
             (i > 0 && label_name_cmp(labels[i - 1].name, labels[i].name) >= 0))
             cursor_fail(c);
@@ -115,7 +111,7 @@ static void take_version(struct cursor *c, struct arena *mem, struct alert_recor
     r->draft.ends_at = take_time(c);
     r->updated_at = (time_ns)cursor_be(c, 8);
     r->draft.annotation_count = alert_wire_take_labels(c, mem, &r->draft.annotations);
-    r->draft.generator_url = take_text(c);
+    r->draft.generator_url = pb_read_bytes(c);
     if (r->draft.starts_at.t > r->draft.ends_at.t)
         cursor_fail(c);
 }

@@ -94,10 +94,8 @@ static void *put(void *owner, void *old, void *item, enum store_source from)
 static void on_merged(void *owner, const void *item)
 {
     struct nflog *log = owner;
-    const struct nflog_entry *e = item;
-    log->stats.merge_ahead += e->timestamp > add_saturated(env_now(log->env), log->opt.ahead_max);
     if (log->opt.out.on_merged)
-        log->opt.out.on_merged(log->opt.out.owner, e);
+        log->opt.out.on_merged(log->opt.out.owner, item);
 }
 
 static void remove_entry(UNUSED void *owner, void *item)
@@ -124,7 +122,6 @@ struct nflog *nflog_new(struct env *env, const struct nflog_options *opt,
     struct nflog *log = mem_new(struct nflog);
     log->env = env;
     log->opt = *opt;
-    log->opt.ahead_max = opt->ahead_max ? opt->ahead_max : NFLOG_AHEAD_MAX;
     log->seed = env_random(env);
     const struct store_options store = {
         .ops = &OPS,

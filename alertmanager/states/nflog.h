@@ -22,11 +22,11 @@
 #include "base/core/arena.h"
 #include "base/core/map.h"
 #include "base/env/env.h"
+#include "base/model/labels.h"
 
 struct nflog;
 
-#define NFLOG_ENTRIES_MAX        1000000        // default of entries_max
-#define NFLOG_AHEAD_MAX          DUR_MINUTES(5) // default of ahead_max
+#define NFLOG_ENTRIES_MAX        1000000 // default of entries_max
 #define NFLOG_STEP_MAX           DUR_MS(1)
 #define NFLOG_AMENDMENT_STEP_MAX DUR_US(1)
 
@@ -82,19 +82,9 @@ bool nflog_entry_has_resolved(const struct nflog_entry *e, const uint64_t *hashe
 // Returns whether `e` has the same firing alerts as `earlier`, and no additional resolved ones.
 bool nflog_entry_repeats(const struct nflog_entry *e, const struct nflog_entry *earlier);
 
-// A value that an integration stores for a group, such as the ID of a message thread.
-enum nflog_data_kind { NFLOG_DATA_NONE, NFLOG_DATA_TEXT, NFLOG_DATA_INT, NFLOG_DATA_DOUBLE };
-
-struct nflog_data {
-    str key;
-    enum nflog_data_kind kind;
-    str text;
-    int64_t integer;
-    double real;
-};
-
-// Returns the entry's data, sorted by key and allocated in `mem`. This decodes the record again.
-size_t nflog_entry_data(const struct nflog_entry *e, struct arena *mem, struct nflog_data **ret);
+// Returns the texts that an integration has stored for the group, such as the ID of a message
+// thread. They are sorted by name, and allocated in `mem`. This decodes the record again.
+size_t nflog_entry_data(const struct nflog_entry *e, struct arena *mem, struct label **ret);
 
 // ---- the log ------------------------------------------------------------------------------------
 
@@ -118,9 +108,6 @@ struct nflog_options {
     str path;           // "<storage.path>/nflog"; empty: nothing is kept on disk
     dur_ns retention;   // --data.retention: the longest an entry lives
     size_t entries_max; // 0: NFLOG_ENTRIES_MAX
-    // A peer's entry that is dated further in the future is counted in nflog_stats.merge_ahead. 0:
-    // NFLOG_AHEAD_MAX.
-    dur_ns ahead_max;
     struct nflog_out out;
     nflog_finished_fn *finished_at; // NULL: no entry is evicted
 };
@@ -131,7 +118,6 @@ struct nflog_stats {
     uint64_t query_misses;    // upstream counts "not found" as a query error
     uint64_t written;         // entries that nflog_record wrote
     uint64_t evicted;         // entries evicted from memory, or while loading
-    uint64_t merge_ahead;     // merged entries with a timestamp more than ahead_max in the future
     uint64_t upstream_firing; // loaded or merged entries with a firing alert, and without a ledger
 };
 
@@ -165,7 +151,7 @@ struct nflog_write {
     struct nflog_receiver receiver;
     const uint64_t *firing, *resolved; // any order, without duplicates
     size_t firing_count, resolved_count;
-    const struct nflog_data *data;
+    const struct label *data;
     size_t data_count;
     str ledger;
     time_ns after; // the timestamp is later than this, and than that of the replaced entry

@@ -180,11 +180,6 @@ static struct nflog_span span_of(str record, str part)
     return (struct nflog_span){part.n ? (uint32_t)(part.p - record.p) : 0, (uint32_t)part.n};
 }
 
-static char *entry_bytes(struct nflog_entry *e)
-{
-    return (char *)(e->hashes + e->firing_count + e->resolved_count);
-}
-
 static struct nflog_entry *entry_make(struct fields *f, str record, time_ns now)
 {
     if (f->muted.n > 0)
@@ -213,7 +208,7 @@ static struct nflog_entry *entry_make(struct fields *f, str record, time_ns now)
     if (resolved_count > 0)
         memcpy(e->hashes + firing_count, f->resolved.p, resolved_count * sizeof(uint64_t));
     if (record.n > 0)
-        memcpy(entry_bytes(e), record.p, record.n);
+        memcpy(e->hashes + firing_count + resolved_count, record.p, record.n);
     return e;
 }
 
@@ -289,46 +284,7 @@ bool nflog_entry_repeats(const struct nflog_entry *e, const struct nflog_entry *
            nflog_entry_has_resolved(earlier, nflog_entry_resolved(e), e->resolved_count);
 }
 
-static struct nflog_data data_read(const Nflogpb__ReceiverDataEntry *in)
-{
-    struct nflog_data d = {.key = S("")};
-    if (in->has_key_case == NFLOGPB__RECEIVER_DATA_ENTRY__HAS_KEY_KEY)
-        d.key = pb_str(in->key);
-    if (!in->value)
-        return d;
-    switch (in->value->value_case) {
-    case NFLOGPB__RECEIVER_DATA_VALUE__VALUE_STR_VAL:
-        d.kind = NFLOG_DATA_TEXT;
-        d.text = pb_str(in->value->str_val);
-        break;
-    case NFLOGPB__RECEIVER_DATA_VALUE__VALUE_INT_VAL:
-        d.kind = NFLOG_DATA_INT;
-        d.integer = in->value->int_val;
-        break;
-    case NFLOGPB__RECEIVER_DATA_VALUE__VALUE_DOUBLE_VAL:
-        d.kind = NFLOG_DATA_DOUBLE;
-        d.real = in->value->double_val;
-        break;
-    case NFLOGPB__RECEIVER_DATA_VALUE__VALUE__NOT_SET:
-    case _NFLOGPB__RECEIVER_DATA_VALUE__VALUE__CASE_IS_INT_SIZE:
-        break;
-    }
-    return d;
-}
-
-struct data_at {
-    struct nflog_data data;
-    size_t at;
-};
-
-static int data_cmp(const void *a, const void *b)
-{
-    const struct data_at *x = a, *y = b;
-    int order = str_cmp(x->data.key, y->data.key);
-    return order ? order : (x->at > y->at) - (x->at < y->at);
-}
-
-size_t nflog_entry_data(const struct nflog_entry *e, struct arena *mem, struct nflog_data **ret)
+size_t nflog_entry_data(const struct nflog_entry *e, struct arena *mem, struct label **ret)
 {
     *ret = NULL;
     if (!e->has_data)
@@ -336,19 +292,16 @@ size_t nflog_entry_data(const struct nflog_entry *e, struct arena *mem, struct n
     const Nflogpb__MeshEntry *m =
         pb_unpack(&nflogpb__mesh_entry__descriptor, nflog_entry_record(e), mem, NULL);
     assert(m && m->entry); // the record was validated when the entry was made
-    size_t given = m->entry->n_receiver_data;
-    struct data_at *sorted = arena_array(mem, struct data_at, given);
-    for (size_t i = 0; i < given; i++)
-        sorted[i] = (struct data_at){data_read(m->entry->receiver_data[i]), i};
-    qsort(sorted, given, sizeof(*sorted), data_cmp);
-    struct nflog_data *data = arena_array(mem, struct nflog_data, given);
     size_t count = 0;
-    for (size_t i = 0; i < given; i++) { // if a key repeats, the last value wins
-        if (i + 1 == given || !str_eq(sorted[i].data.key, sorted[i + 1].data.key))
-            data[count++] = sorted[i].data;
+    *ret = arena_array(mem, struct label, m->entry->n_receiver_data);
+    for (size_t i = 0; i < m->entry->n_receiver_data; i++) {
+        const Nflogpb__ReceiverDataEntry *d = m->entry->receiver_data[i];
+        bool has_key = d->has_key_case == NFLOGPB__RECEIVER_DATA_ENTRY__HAS_KEY_KEY;
+        if (d->value && d->value->value_case == NFLOGPB__RECEIVER_DATA_VALUE__VALUE_STR_VAL)
+            (*ret)[count++] =
+                (struct label){has_key ? pb_str(d->key) : S(""), pb_str(d->value->str_val)};
     }
-    *ret = data;
-    return count;
+    return label_sort_unique(*ret, count);
 }
 
 // ---- writing ------------------------------------------------------------------------------------
@@ -360,39 +313,17 @@ static Nflogpb__Timestamp timestamp_write(time_ns t)
     return out;
 }
 
-static Nflogpb__ReceiverDataEntry *data_write(const struct nflog_data *d, struct arena *mem)
+static Nflogpb__ReceiverDataEntry *data_write(const struct label *d, struct arena *mem)
 {
     Nflogpb__ReceiverDataEntry *out = arena_new(mem, Nflogpb__ReceiverDataEntry);
     nflogpb__receiver_data_entry__init(out);
     out->has_key_case = NFLOGPB__RECEIVER_DATA_ENTRY__HAS_KEY_KEY;
-    out->key = pb_bytes(d->key);
+    out->key = pb_bytes(d->name);
     out->value = arena_new(mem, Nflogpb__ReceiverDataValue);
     nflogpb__receiver_data_value__init(out->value);
-    switch (d->kind) {
-    case NFLOG_DATA_NONE:
-        break;
-    case NFLOG_DATA_TEXT:
-        out->value->value_case = NFLOGPB__RECEIVER_DATA_VALUE__VALUE_STR_VAL;
-        out->value->str_val = pb_bytes(d->text);
-        break;
-    case NFLOG_DATA_INT:
-        out->value->value_case = NFLOGPB__RECEIVER_DATA_VALUE__VALUE_INT_VAL;
-        out->value->int_val = d->integer;
-        break;
-    case NFLOG_DATA_DOUBLE:
-        out->value->value_case = NFLOGPB__RECEIVER_DATA_VALUE__VALUE_DOUBLE_VAL;
-        out->value->double_val = d->real;
-        break;
-    }
+    out->value->value_case = NFLOGPB__RECEIVER_DATA_VALUE__VALUE_STR_VAL;
+    out->value->str_val = pb_bytes(d->value);
     return out;
-}
-
-static uint64_t *hashes_write(const uint64_t *hashes, size_t count, struct arena *mem)
-{
-    uint64_t *copy = arena_array(mem, uint64_t, count);
-    if (count > 0)
-        memcpy(copy, hashes, count * sizeof(*copy));
-    return copy;
 }
 
 bool nflog_write_encode(const struct nflog_write *w, time_ns timestamp, time_ns expires_at,
@@ -408,9 +339,9 @@ bool nflog_write_encode(const struct nflog_write *w, time_ns timestamp, time_ns 
     entry.receiver = &receiver;
     entry.timestamp = &at;
     entry.ledger = pb_bytes(w->ledger);
-    entry.firing_alerts = hashes_write(w->firing, w->firing_count, scratch);
+    entry.firing_alerts = (uint64_t *)w->firing; // protobuf-c only reads the two lists
     entry.n_firing_alerts = w->firing_count;
-    entry.resolved_alerts = hashes_write(w->resolved, w->resolved_count, scratch);
+    entry.resolved_alerts = (uint64_t *)w->resolved;
     entry.n_resolved_alerts = w->resolved_count;
     entry.receiver_data = arena_array(scratch, Nflogpb__ReceiverDataEntry *, w->data_count);
     entry.n_receiver_data = w->data_count;

@@ -108,7 +108,7 @@ struct silences_stats {
     size_t inert;
     size_t indexed_sets; // matcher sets of pending and active silences
     size_t cached;       // label sets in the cache
-    uint64_t queries, query_errors;
+    uint64_t queries;
     uint64_t evaluated; // silences tried against label sets
     uint64_t skipped;   // silences not tried thanks to the cache or the index
     // Silences with invalid matchers: those loaded from disk, and those from any other source.
@@ -234,24 +234,8 @@ struct silence_ids {
 // garbage collection finds that it holds the only one.
 bool silences_mutes(struct silences *s, struct labels *l, struct silence_ids *ret);
 
-#define SILENCE_STATE_BIT(state) (1u << (state))
-#define SILENCE_STATES_ALL       7u
-
-struct silences_query {
-    bool has_ids;
-    const str *ids; // unknown ones are skipped; an empty list is an error
-    size_t id_count;
-    unsigned states;               // SILENCE_STATE_BIT(…) | …; 0: all
-    const struct labels *matching; // only silences that match this label set; NULL: all
-    bool has_since;
-    uint64_t since; // only silences changed after this version; cannot be combined with ids
-};
-
-// Returns the selected silences in insertion order, in an array in `mem`. ret_version (may be NULL)
-// gets the value to pass as `since` in the next query.
-bool silences_query(struct silences *s, const struct silences_query *q, struct arena *mem,
-                    const struct silence ***ret, size_t *ret_count, uint64_t *ret_version,
-                    struct err *err);
+// Returns all silences in insertion order, in an array in `mem`.
+const struct silence **silences_list(struct silences *s, struct arena *mem, size_t *ret_count);
 
 // Counts the silences in each state. `ret` is indexed by enum silence_state.
 void silences_count(struct silences *s, size_t ret[3]);

@@ -12,20 +12,15 @@
 
 // ---- validity of texts --------------------------------------------------------------------------
 
-static bool texts_are_utf8(const ProtobufCBinaryData *const *texts, size_t count)
+static bool is_utf8(ProtobufCBinaryData text)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (!utf8_is_valid(pb_str(*texts[i])))
-            return false;
-    }
-    return true;
+    return utf8_is_valid(pb_str(text));
 }
 
 static bool matchers_are_utf8(Silencepb__Matcher *const *items, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        const ProtobufCBinaryData *texts[] = {&items[i]->name, &items[i]->pattern};
-        if (!texts_are_utf8(texts, ARRAY_LEN(texts)))
+        if (!is_utf8(items[i]->name) || !is_utf8(items[i]->pattern))
             return false;
     }
     return true;
@@ -54,12 +49,10 @@ static str annotation_value(const Silencepb__AnnotationEntry *a)
 
 static bool silence_is_utf8(const Silencepb__Silence *s)
 {
-    const ProtobufCBinaryData *texts[] = {&s->id, &s->created_by, &s->comment};
-    if (!texts_are_utf8(texts, ARRAY_LEN(texts)))
+    if (!is_utf8(s->id) || !is_utf8(s->created_by) || !is_utf8(s->comment))
         return false;
     for (size_t i = 0; i < s->n_comments; i++) {
-        const ProtobufCBinaryData *both[] = {&s->comments[i]->author, &s->comments[i]->comment};
-        if (!texts_are_utf8(both, ARRAY_LEN(both)))
+        if (!is_utf8(s->comments[i]->author) || !is_utf8(s->comments[i]->comment))
             return false;
     }
     for (size_t i = 0; i < s->n_annotations; i++) {
@@ -97,25 +90,19 @@ static void modernise(Silencepb__Silence *s, struct arena *mem)
     }
 }
 
+static const Silencepb__Matcher__Type TYPES[] = {[MATCH_EQ] = SILENCEPB__MATCHER__TYPE__EQUAL,
+                                                 [MATCH_NE] = SILENCEPB__MATCHER__TYPE__NOT_EQUAL,
+                                                 [MATCH_RE] = SILENCEPB__MATCHER__TYPE__REGEXP,
+                                                 [MATCH_NRE] =
+                                                     SILENCEPB__MATCHER__TYPE__NOT_REGEXP};
+
+// An unknown type gives MATCH_EQ and false.
 static bool op_read(Silencepb__Matcher__Type type, enum matcher_op *ret)
 {
-    *ret = MATCH_EQ;
-    switch (type) {
-    case SILENCEPB__MATCHER__TYPE__EQUAL:
-        return true;
-    case SILENCEPB__MATCHER__TYPE__REGEXP:
-        *ret = MATCH_RE;
-        return true;
-    case SILENCEPB__MATCHER__TYPE__NOT_EQUAL:
-        *ret = MATCH_NE;
-        return true;
-    case SILENCEPB__MATCHER__TYPE__NOT_REGEXP:
-        *ret = MATCH_NRE;
-        return true;
-    case _SILENCEPB__MATCHER__TYPE_IS_INT_SIZE:
-        break;
-    }
-    return false;
+    *ret = MATCH_NRE;
+    while (*ret > MATCH_EQ && TYPES[*ret] != type)
+        --*ret;
+    return TYPES[*ret] == type;
 }
 
 static void make_inert(struct silence *s, const char *why)
@@ -260,21 +247,6 @@ static Silencepb__Timestamp *timestamp_write(time_ns t, struct arena *mem)
     return out;
 }
 
-static Silencepb__Matcher__Type op_write(enum matcher_op op)
-{
-    switch (op) {
-    case MATCH_EQ:
-        return SILENCEPB__MATCHER__TYPE__EQUAL;
-    case MATCH_NE:
-        return SILENCEPB__MATCHER__TYPE__NOT_EQUAL;
-    case MATCH_RE:
-        return SILENCEPB__MATCHER__TYPE__REGEXP;
-    case MATCH_NRE:
-        return SILENCEPB__MATCHER__TYPE__NOT_REGEXP;
-    }
-    return SILENCEPB__MATCHER__TYPE__EQUAL;
-}
-
 static Silencepb__MatcherSet *set_write(const struct silence_matcher_set *in, struct arena *mem)
 {
     Silencepb__MatcherSet *set = arena_new(mem, Silencepb__MatcherSet);
@@ -284,7 +256,7 @@ static Silencepb__MatcherSet *set_write(const struct silence_matcher_set *in, st
     for (size_t i = 0; i < in->count; i++) {
         Silencepb__Matcher *m = set->matchers[i] = arena_new(mem, Silencepb__Matcher);
         silencepb__matcher__init(m);
-        m->type = op_write(in->items[i].op);
+        m->type = TYPES[in->items[i].op];
         m->name = pb_bytes(in->items[i].name);
         m->pattern = pb_bytes(in->items[i].value);
     }

@@ -132,7 +132,7 @@ void am_acks_keep_list(void *owner, str id, str list)
     const struct nflog_write entry = {
         .group_key = id,
         .receiver = LIST_RECEIVER,
-        .data = &(struct nflog_data){.key = S("episodes"), .kind = NFLOG_DATA_TEXT, .text = list},
+        .data = &(struct label){S("episodes"), list},
         .data_count = 1,
         .expiry = 2 * ACK_LIST_KEPT_MIN, // repeats and retries then need no further write
     };

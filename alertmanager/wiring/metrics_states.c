@@ -73,7 +73,7 @@ static void collect_silences(struct metrics *r, struct silences *silences)
         GAUGE(SILENCES "_state_size", s->store.count, "Silences in the state that is replicated."),
         GAUGE(SILENCES "_matcher_index_size", s->store.count, "Silences in the index by matchers."),
         GAUGE(SILENCES "_version_index_size", s->store.count, "Silences in the index by version."),
-        UPSTREAM_STORE_ROWS(SILENCES, s->store, journal, s->queries, s->query_errors),
+        UPSTREAM_STORE_ROWS(SILENCES, s->store, journal, s->queries, 0),
     };
     metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
     set_query_durations(r, SILENCES "_query_duration_seconds", s->queries);

@@ -18,18 +18,16 @@ static struct nflog_receiver receiver_of(const struct notify_log_key *key)
     return (struct nflog_receiver){key->receiver, key->integration, key->idx};
 }
 
-// Integrations store only strings, so other kinds of data are skipped.
 static void find_memos(struct nflog_adapter *a, const struct nflog_entry *e,
                        struct notify_log_entry *ret)
 {
-    struct nflog_data *data;
+    struct label *data;
     arena_clear(&a->scratch);
     size_t count = nflog_entry_data(e, &a->scratch, &data);
     struct notify_memo *memos = arena_array(&a->scratch, struct notify_memo, count + 1);
     ret->memos = memos;
     for (size_t i = 0; i < count; i++) {
-        if (data[i].kind == NFLOG_DATA_TEXT)
-            memos[ret->memo_count++] = (struct notify_memo){data[i].key, data[i].text};
+        memos[ret->memo_count++] = (struct notify_memo){data[i].name, data[i].value};
     }
 }
 
@@ -109,10 +107,9 @@ static struct notify_log_write *write_entry(void *owner, const struct notify_log
     const struct notify_log_entry *entry = &update->entry;
     struct nflog_adapter *a = owner;
     struct notify_log_write *w = mem_new(struct notify_log_write);
-    struct nflog_data *data = mem_array(struct nflog_data, entry->memo_count + 1);
+    struct label *data = mem_array(struct label, entry->memo_count + 1);
     for (size_t i = 0; i < entry->memo_count; i++)
-        data[i] = (struct nflog_data){
-            .key = entry->memos[i].key, .kind = NFLOG_DATA_TEXT, .text = entry->memos[i].value};
+        data[i] = (struct label){entry->memos[i].key, entry->memos[i].value};
     struct nflog_write record = {
         .group_key = key->group_key,
         .receiver = receiver_of(key),

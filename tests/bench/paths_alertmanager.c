@@ -2,6 +2,7 @@
 #include "alertmanager/app.h"
 #include "base/env/http_client.h"
 #include "tests/bench/paths.h"
+#include "tests/support/am_options.h"
 
 #define ALERTS      2048
 #define PER_REQUEST 64

@@ -31,7 +31,7 @@ static void use_entries(struct nflog *log)
         check(nflog_find(log, nflog_entry_group_key(e), &r) == e);
         check(nflog_entry_has_firing(e, nflog_entry_firing(e), e->firing_count));
         check(nflog_entry_has_resolved(e, nflog_entry_resolved(e), e->resolved_count));
-        struct nflog_data *data;
+        struct label *data;
         nflog_entry_data(e, &mem, &data);
         check(e->notified_at <= e->timestamp);
     }

@@ -2,6 +2,7 @@
 // Silences from a peer: whatever is accepted is written in a form that reads back the same, and the
 // index answers as trying every silence does.
 #include "alertmanager/states/silence.h"
+#include "alertmanager/states/silence_internal.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/state_records.h"
 
@@ -28,8 +29,13 @@ static void check_answers(struct silences *s, struct label_store *store, struct 
     silences_mutes(s, l, &ids);
     const struct silence **all;
     size_t all_count;
-    struct silences_query q = {.states = SILENCE_STATE_BIT(SILENCE_ACTIVE), .matching = l};
-    check(silences_query(s, &q, &mem, &all, &all_count, NULL, NULL));
+    size_t total;
+    all = silences_list(s, &mem, &total);
+    all_count = 0;
+    for (size_t i = 0; i < total; i++) {
+        if (silence_state(all[i], env_now(s->env)) == SILENCE_ACTIVE && silence_matches(all[i], l))
+            all[all_count++] = all[i];
+    }
     check(ids.count == all_count);
     for (size_t i = 0; i < all_count; i++)
         check(str_eq(ids.items[i], all[i]->id));

@@ -3,6 +3,7 @@
 #pragma once
 #include "alertmanager/app.h"
 #include "tests/fuzz/rig.h"
+#include "tests/support/am_options.h"
 
 // Returns options without a cluster and a history.
 static inline struct am_options rig_am_options(struct rig *r)

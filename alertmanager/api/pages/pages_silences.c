@@ -98,11 +98,10 @@ void pages_get_silences(struct web_request *r, UNUSED str id)
         return;
     time_ns now = env_now(r->am->env);
     str wanted = url_param_first(&q.params, S("state"), NULL);
-    const struct silence **all = NULL;
     size_t count = 0, kept = 0, by_state[SILENCE_EXPIRED + 1] = {0};
     struct search words;
     search_init(&words, &q.params, S("word"), &q.mem);
-    silences_query(r->am->silences, &(struct silences_query){0}, &q.mem, &all, &count, NULL, NULL);
+    const struct silence **all = silences_list(r->am->silences, &q.mem, &count);
     for (size_t i = 0; i < count; i++) {
         if (!silence_has_matchers(all[i], &q.filter) || !has_words(&words, all[i]))
             continue;

@@ -248,7 +248,6 @@ void journal_commit(struct journal *j, file_done_fn *on_done, void *owner)
     invariant(j->pending_records > 0);
     invariant(!j->on_closed); // the last snapshot may lack these records
     struct journal_file *f = &j->files[j->current];
-    j->stats.appended_records += j->pending_records;
     j->pending_records = 0;
     if (!f->appender) {
         buf_done(&j->pending);

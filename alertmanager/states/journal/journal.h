@@ -112,7 +112,6 @@ struct journal_report {
 };
 
 struct journal_stats {
-    uint64_t appended_records;
     uint64_t append_errors;
     uint64_t compactions, compaction_errors;
     dur_ns compaction_ns;    // the total time of successful compactions

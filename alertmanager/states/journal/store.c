@@ -290,7 +290,6 @@ size_t store_gc(struct store *s)
             store_remove(s, item);
     }
     s->stats->gc_runs++;
-    s->stats->gc_removed += count - s->items.count;
     s->stats->gc_ns += env_mono(s->env) - start;
     return count - s->items.count;
 }

@@ -84,7 +84,7 @@ struct store_stats {
     uint64_t merge_rejected;   // peers' records with a version after STORE_VERSION_MAX
     uint64_t merge_over_limit; // peers' records dropped for count_max or the memory budget
     uint64_t write_over_limit; // local writes rejected for count_max or the memory budget
-    uint64_t gc_runs, gc_removed;
+    uint64_t gc_runs;
     dur_ns gc_ns;
 };
 

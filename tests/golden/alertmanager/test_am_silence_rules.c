@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/states/silence_internal.h"
 #include "alertmanager/states/silence_wire.h"
 #include "base/text/codec/pb.h"
 #include "tests/golden/alertmanager/state_cases.h"
@@ -158,17 +159,15 @@ static const char *run_since(const cJSON *c, struct arena *mem)
         assert_true(silences_merge(s, buf_str(&stream), &changed, NULL));
         buf_done(&stream);
         buf_done(&record);
-        const struct silence **all;
-        size_t count;
-        uint64_t version;
-        silences_query(s, &(struct silences_query){0}, mem, &all, &count, &version, NULL);
         if (case_get_i64(v, "version") <= case_get_i64(c, "since"))
-            since = version;
+            since = s->index.version;
     }
-    const struct silence **found;
-    size_t count, i = 0;
-    struct silences_query q = {.has_since = true, .since = since};
-    silences_query(s, &q, mem, &found, &count, NULL, NULL);
+    size_t total, count = 0, i = 0;
+    const struct silence **found = silences_list(s, mem, &total);
+    for (size_t k = 0; k < total; k++) {
+        if (silences_slot(s, found[k]->id)->version > since)
+            found[count++] = found[k];
+    }
     const char *why = NULL;
     for (const cJSON *id = case_get(c, "result")->child; id; id = id->next, i++) {
         if (i >= count || !str_eq(found[i]->id, case_text(id, mem)))

@@ -3,6 +3,7 @@
 #include "alertmanager/app.h"
 #include "gossip/cluster_internal.h"
 #include "tests/sim/alertmanager/run.h"
+#include "tests/support/am_options.h"
 
 #define CONFIG_PATH   "/etc/alertmanager/alertmanager.yml"
 #define DATA_PATH     "/data"

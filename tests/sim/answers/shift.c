@@ -5,6 +5,7 @@
 #include "base/env/http_client.h"
 #include "base/text/json/json.h"
 #include "tests/sim/seeds.h"
+#include "tests/support/am_options.h"
 #include "tests/support/check.h"
 
 // It is fixed, so that a post and a flush of the same moment have one order in both runs of a

@@ -9,6 +9,7 @@
 #include "base/core/hash.h"
 #include "base/env/http_client.h"
 #include "tests/sim/seeds.h"
+#include "tests/support/am_options.h"
 
 #define BATCHES 16
 #define GROUPS  7

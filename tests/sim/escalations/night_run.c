@@ -4,6 +4,7 @@
 #include "base/env/http_client.h"
 #include "base/text/json/json.h"
 #include "tests/sim/escalations/night.h"
+#include "tests/support/am_options.h"
 #include "tests/support/check.h"
 
 struct run {

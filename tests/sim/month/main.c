@@ -6,6 +6,7 @@
 #include "base/env/http_client.h"
 #include "base/text/json/json.h"
 #include "tests/sim/seeds.h"
+#include "tests/support/am_options.h"
 #include "tests/support/check.h"
 
 #define PEER_COUNT   3

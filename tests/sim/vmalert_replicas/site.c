@@ -4,6 +4,7 @@
 #include "alertmanager/app.h"
 #include "base/text/json/json.h"
 #include "tests/sim/seeds.h"
+#include "tests/support/am_options.h"
 
 static time_ns parse_time(str text)
 {

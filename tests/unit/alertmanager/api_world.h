@@ -10,6 +10,7 @@
 #include "alertmanager/app.h"
 #include "base/core/alloc.h"
 #include "base/env/work.h"
+#include "tests/support/am_options.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 

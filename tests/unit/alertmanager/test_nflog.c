@@ -115,11 +115,9 @@ static void a_write_is_found_durable_and_told(void **state)
     struct peer p;
     peer_init(&p);
     const uint64_t firing[] = {7, 3, UINT64_MAX}, resolved[] = {9};
-    const struct nflog_data data[] = {
-        {.key = S("threadTs"), .kind = NFLOG_DATA_TEXT, .text = S("15.2")},
-        {.key = S("channelId"), .kind = NFLOG_DATA_TEXT, .text = S("")},
-        {.key = S("n"), .kind = NFLOG_DATA_INT, .integer = -5},
-        {.key = S("d"), .kind = NFLOG_DATA_DOUBLE, .real = 1.5},
+    const struct label data[] = {
+        {S("threadTs"), S("15.2")},
+        {S("channelId"), S("")},
     };
     struct nflog_write w = {
         .group_key = S("{}:{a=\"1\"}"),
@@ -129,7 +127,7 @@ static void a_write_is_found_durable_and_told(void **state)
         .resolved = resolved,
         .resolved_count = 1,
         .data = data,
-        .data_count = 4,
+        .data_count = 2,
         .expiry = DUR_HOURS(8),
     };
     assert_non_null(nflog_record(p.log, &w, peer_answer, &p, NULL));
@@ -150,13 +148,10 @@ static void a_write_is_found_durable_and_told(void **state)
     assert_false(nflog_entry_has_firing(e, resolved, 1));
     assert_true(nflog_entry_has_resolved(e, resolved, 1));
     struct arena mem = {0};
-    struct nflog_data *got;
-    assert_int_equal(nflog_entry_data(e, &mem, &got), 4);
-    check_str(got[0].key, S("channelId"));
-    assert_int_equal(got[0].kind, NFLOG_DATA_TEXT);
-    assert_true(got[1].real == 1.5);
-    assert_int_equal(got[2].integer, -5);
-    check_str(got[3].text, S("15.2"));
+    struct label *got;
+    assert_int_equal(nflog_entry_data(e, &mem, &got), 2);
+    check_str(got[0].name, S("channelId"));
+    check_str(got[1].value, S("15.2"));
     arena_done(&mem);
     // The broadcast is the stored record with its length in front.
     str stream = buf_str(&p.sent), record;
@@ -218,7 +213,6 @@ static void clocks_that_differ_block_nobody(void **state)
     const uint64_t one = 1, two = 2;
     peer_write(&ahead, S("k"), &one, 1);
     assert_int_equal(peer_take(&behind, buf_str(&ahead.sent)), 1);
-    assert_int_equal(nflog_stats(behind.log)->merge_ahead, 1);
     const struct nflog_entry *e = nflog_find(behind.log, S("k"), &RECEIVER);
     assert_int_equal(e->timestamp, ahead.fake.now);
     assert_int_equal(e->notified_at, behind.fake.now);

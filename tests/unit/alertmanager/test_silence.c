@@ -727,9 +727,8 @@ static void the_index_agrees_with_trying_everything(void **state)
             held[i] = rand_below(&rand, 3) ? peer_labels(&p, LABELS[i]) : NULL;
         for (int step = 0; step < 400; step++) {
             struct arena mem = {0};
-            const struct silence **all;
             size_t count;
-            silences_query(p.s, &(struct silences_query){0}, &mem, &all, &count, NULL, NULL);
+            const struct silence **all = silences_list(p.s, &mem, &count);
             str id = S("");
             if (count > 0 && rand_below(&rand, 2))
                 id = arena_str(&mem, all[rand_below(&rand, count)]->id);
@@ -762,8 +761,14 @@ static void the_index_agrees_with_trying_everything(void **state)
             fake_env_settle(&p.fake);
             const char *text = LABELS[rand_below(&rand, ARRAY_LEN(LABELS))];
             struct labels *l = peer_labels(&p, text);
-            struct silences_query q = {.states = SILENCE_STATE_BIT(SILENCE_ACTIVE), .matching = l};
-            silences_query(p.s, &q, &mem, &all, &count, NULL, NULL);
+            size_t total;
+            all = silences_list(p.s, &mem, &total);
+            count = 0;
+            for (size_t i = 0; i < total; i++) {
+                if (silence_state(all[i], p.fake.now) == SILENCE_ACTIVE &&
+                    silence_matches(all[i], l))
+                    all[count++] = all[i];
+            }
             struct silence_ids ids;
             silences_mutes(p.s, l, &ids);
             assert_int_equal(ids.count, count);
@@ -806,45 +811,6 @@ static void thousands_of_silences_do_not_cost_a_scan(void **state)
 }
 
 // ---- questions ----------------------------------------------------------------------------------
-
-static void queries_combine_their_conditions(void **state)
-{
-    (void)state;
-    struct peer p;
-    peer_init(&p);
-    peer_set(&p, S(""), "a=1", 0, DUR_HOURS(1));
-    char copy[SILENCE_ID_BYTES];
-    memcpy(copy, p.id_text, sizeof(copy));
-    str first = str_from(copy, sizeof(copy));
-    peer_set(&p, S(""), "a=2", DUR_HOURS(1), DUR_HOURS(2));
-    struct arena mem = {0};
-    const struct silence **found;
-    size_t count;
-    uint64_t version;
-    struct err err = ERR_INIT;
-    str ids[] = {p.id, S("nobody"), first, p.id};
-    struct silences_query q = {.has_ids = true, .ids = ids, .id_count = 4};
-    assert_true(silences_query(p.s, &q, &mem, &found, &count, &version, &err));
-    assert_int_equal(count, 2);
-    check_str(found[0]->id, first); // in order of addition
-    q.states = SILENCE_STATE_BIT(SILENCE_PENDING) | SILENCE_STATE_BIT(SILENCE_EXPIRED);
-    assert_true(silences_query(p.s, &q, &mem, &found, &count, NULL, &err));
-    assert_int_equal(count, 1);
-    q.id_count = 0;
-    assert_false(silences_query(p.s, &q, &mem, &found, &count, NULL, &err));
-    assert_int_equal(err.code, ERR_INVALID);
-    q.id_count = 1;
-    q.has_since = true;
-    assert_false(silences_query(p.s, &q, &mem, &found, &count, NULL, &err));
-    assert_int_equal(silences_stats(p.s)->query_errors, 2);
-    peer_expire(&p, first);
-    q = (struct silences_query){.has_since = true, .since = version};
-    assert_true(silences_query(p.s, &q, &mem, &found, &count, NULL, &err));
-    assert_int_equal(count, 1);
-    check_str(found[0]->id, first);
-    arena_done(&mem);
-    peer_done(&p);
-}
 
 static void listings_are_sorted_by_state_and_time(void **state)
 {
@@ -985,7 +951,6 @@ int test_silence(void)
         cmocka_unit_test(states_follow_the_clock),
         cmocka_unit_test(the_index_agrees_with_trying_everything),
         cmocka_unit_test(thousands_of_silences_do_not_cost_a_scan),
-        cmocka_unit_test(queries_combine_their_conditions),
         cmocka_unit_test(only_upstreams_queries_are_counted),
         cmocka_unit_test(listings_are_sorted_by_state_and_time),
         cmocka_unit_test(filters_want_matchers_word_by_word),
