@@ -18,6 +18,7 @@
 #include "alertmanager/wiring/options.h"
 #include "base/core/arena.h"
 #include "base/core/err.h"
+#include "base/core/vec.h"
 #include "base/flags/flags.h"
 #include "base/text/web/url.h"
 #include "base/text/yaml/yaml_bind.h"
@@ -172,8 +173,7 @@ void template_data_sample(const struct tplfuncs_context *clock, struct arena *me
 // ---- config_file.c -----------------------------------------------------------------------------
 
 struct amtool_defaults {
-    struct yaml_str_pair *items;
-    size_t count;
+    VEC_MEMBERS(struct yaml_str_pair);
 };
 
 // Reads amtool's own configuration files, and skips those that do not exist. `home` may be NULL.

@@ -2,6 +2,7 @@
 #include "alertmanager/amtool/args.h"
 
 #include "alertmanager/amtool/model.h"
+#include "base/core/vec.h"
 #include "base/env/env.h"
 #include "base/text/go/gofmt.h"
 #include "notify/json_members.h"
@@ -125,22 +126,16 @@ static bool take_apart(struct amtool *t, str set, struct flag_strs *ret, struct 
 
 bool args_complete(struct amtool *t, struct flag_strs *args, struct err *err)
 {
-    struct flag_strs *parts = arena_array(&t->mem, struct flag_strs, args->count);
-    struct flag_strs all = {0};
-    size_t count = 0;
+    VEC(str) all = {0};
     for (size_t i = 0; i < args->count; i++) {
-        parts[i] = (struct flag_strs){&args->items[i], 1};
-        if (is_set(args->items[i]) ? !take_apart(t, args->items[i], &parts[i], err)
+        struct flag_strs part = {&args->items[i], 1};
+        if (is_set(args->items[i]) ? !take_apart(t, args->items[i], &part, err)
                                    : i == 0 && !complete_first(t, &args->items[i], err))
             return false;
-        count += parts[i].count;
+        for (size_t k = 0; k < part.count; k++)
+            vec_push_in(&all, &t->mem, part.items[k]);
     }
-    all.items = arena_array(&t->mem, str, count);
-    for (size_t i = 0; i < args->count; i++) {
-        for (size_t k = 0; k < parts[i].count; k++)
-            all.items[all.count++] = parts[i].items[k];
-    }
-    *args = all;
+    *args = (struct flag_strs){all.items, all.count};
     return true;
 }
 
@@ -178,10 +173,8 @@ bool args_labels(struct amtool *t, const struct flag_strs *args, const char *com
 
 static void put_labels(struct json_writer *w, const char *name, const struct label_array *labels)
 {
-    json_member_object(w, name);
-    for (size_t i = 0; i < labels->count; i++)
-        json_put_pair(w, labels->items[i].name, labels->items[i].value);
-    json_object_end(w);
+    json_put_key(w, str_c(name));
+    json_put_label_array(w, labels->items, labels->count);
 }
 
 static str alert_body(struct amtool *t, const struct label_array *labels,
@@ -197,8 +190,7 @@ static str alert_body(struct amtool *t, const struct label_array *labels,
     model_put_time(&w, span->end);
     json_put_key(&w, S("startsAt"));
     model_put_time(&w, span->start);
-    if (t->alert.generator_url.n)
-        json_member_str(&w, "generatorURL", t->alert.generator_url);
+    json_member_nonempty(&w, "generatorURL", t->alert.generator_url);
     put_labels(&w, "labels", labels);
     json_object_end(&w);
     json_array_end(&w);

@@ -61,11 +61,6 @@ static const struct operation OPERATIONS[] = {
                             .feature = "comparison of peers"},
 };
 
-static const char *status_name(int status)
-{
-    return status == 400 ? "BadRequest" : status == 404 ? "NotFound" : "InternalServerError";
-}
-
 // ---- responses ----------------------------------------------------------------------------------
 
 // Parses a JSON body. An empty body is no error, and sets *ret to NULL.
@@ -78,20 +73,14 @@ static bool read_json(struct client_call *call, str body, const json **ret)
     return *ret != NULL;
 }
 
-enum media { MEDIA_JSON, MEDIA_TEXT };
-
-static bool find_media(struct client_call *call, const struct http_response *r, enum media *ret)
+static bool find_media(struct client_call *call, const struct http_response *r, bool *ret_is_text)
 {
     str header = http_header_find(r->headers, r->header_count, S("Content-Type")), type, rest;
     str_cut(header, ';', &type, &rest);
     type = str_trim(type);
-    if (type.n == 0 || str_eq_nocase(type, JSON_TYPE))
-        *ret = MEDIA_JSON;
-    else if (str_eq_nocase(type, S("text/plain")) || str_eq_nocase(type, S("text/html")))
-        *ret = MEDIA_TEXT;
-    else
-        return err_set(&call->err, ERR_INVALID, "no consumer: \"%.*s\"", STR(header));
-    return true;
+    *ret_is_text = str_eq_nocase(type, S("text/plain")) || str_eq_nocase(type, S("text/html"));
+    return *ret_is_text || type.n == 0 || str_eq_nocase(type, JSON_TYPE) ||
+           err_set(&call->err, ERR_INVALID, "no consumer: \"%.*s\"", STR(header));
 }
 
 // Extracts the error message from a body: the API's JSON, a proxy's HTML page, or plain text.
@@ -120,6 +109,11 @@ static void add_reason(struct client_call *call, const struct http_response *r)
                 arena_c(call->mem, err_str(&call->err)), STR(reason));
 }
 
+static const char *status_name(int status)
+{
+    return status == 400 ? "BadRequest" : status == 404 ? "NotFound" : "InternalServerError";
+}
+
 // Sets call->err for a declared failure. Returns false if the error does not include the body.
 static bool read_failure(struct client_call *call, const struct http_response *r,
                          const struct operation *op, const struct failure *f)
@@ -127,14 +121,14 @@ static bool read_failure(struct client_call *call, const struct http_response *r
     defer(buf_done) struct buf text = {.max = ERR_TEXT_BYTES};
     if (f->has_text) {
         const json *v = NULL;
-        enum media media = MEDIA_JSON;
-        if (!find_media(call, r, &media) || (media == MEDIA_JSON && !read_json(call, r->body, &v)))
+        bool is_text;
+        if (!find_media(call, r, &is_text) || (!is_text && !read_json(call, r->body, &v)))
             return false;
         if (!json_is_null(v) && !json_is_string(v))
             return err_set(&call->err, ERR_INVALID, "the body of status %d is not a JSON string",
                            r->status);
         buf_put_c(&text, ' ');
-        buf_put_json_str(&text, JSON_ESCAPE_HTML, media == MEDIA_TEXT ? r->body : json_str(v));
+        buf_put_json_str(&text, JSON_ESCAPE_HTML, is_text ? r->body : json_str(v));
     }
     enum err_code code = r->status == 404 ? ERR_NOT_FOUND : ERR_INVALID;
     err_set(&call->err, code, "[%s %s][%d] %s%s%.*s", op->method, op->path, r->status, op->name,
@@ -168,10 +162,10 @@ static bool read_feature_failure(struct client_call *call, const struct http_res
 static void read_success(struct client_call *call, const struct http_response *r,
                          const struct operation *op)
 {
-    enum media media = MEDIA_JSON;
-    if (!op->model || !find_media(call, r, &media))
+    bool is_text;
+    if (!op->model || !find_media(call, r, &is_text))
         return;
-    if (media == MEDIA_TEXT) {
+    if (is_text) {
         err_set(&call->err, ERR_INVALID, "%s %s was answered with a text, not with JSON",
                 op->method, op->path);
         return;
@@ -233,12 +227,10 @@ static str make_url(const struct client_call *call)
     struct buf url = {.mem = call->mem};
     str before, after;
     buf_put(&url, call->client->base);
-    if (str_cut(str_c(OPERATIONS[call->op].path), '{', &before, &after)) {
-        buf_put(&url, before);
+    bool has_id = str_cut(str_c(OPERATIONS[call->op].path), '{', &before, &after);
+    buf_put(&url, before);
+    if (has_id)
         buf_put_path_escaped(&url, call->id);
-    } else {
-        buf_put(&url, before);
-    }
     if (call->query.count) {
         buf_put_c(&url, '?');
         buf_put_params(&url, &call->query);

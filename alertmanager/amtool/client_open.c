@@ -3,26 +3,9 @@
 #include "alertmanager/amtool/client.h"
 #include "alertmanager/config/http_file.h"
 #include "alertmanager/wiring/version.h"
+#include "base/core/path.h"
 
 // ---- the address -------------------------------------------------------------------------------
-
-// Appends the path with empty segments, "." and ".." resolved, as upstream's path.Join does.
-static void put_clean_path(struct buf *out, str path)
-{
-    size_t from = out->n;
-    for (str piece; path.n;) {
-        str_cut(path, '/', &piece, &path);
-        if (piece.n == 0 || str_eq(piece, S(".")))
-            continue;
-        if (str_eq(piece, S(".."))) {
-            size_t slash = str_find_last(str_skip(buf_str(out), from), '/');
-            out->n = from + (slash == STR_NONE ? 0 : slash);
-            continue;
-        }
-        buf_put_c(out, '/');
-        buf_put_path_escaped(out, piece);
-    }
-}
 
 static str make_base(struct amtool *t)
 {
@@ -30,7 +13,9 @@ static str make_base(struct amtool *t)
     buf_put(&base, t->url.scheme.n ? t->url.scheme : S("http"));
     buf_put(&base, S("://"));
     buf_put(&base, t->url.host.n ? t->url.host : S("localhost:9093"));
-    put_clean_path(&base, t->url.path);
+    struct buf path = {.mem = &t->mem};
+    buf_put_clean_path(&path, t->url.path);
+    buf_put_url(&base, &(struct url){.path = buf_str(&path)});
     buf_put(&base, S("/api/v2"));
     return buf_str(&base);
 }
@@ -67,8 +52,7 @@ static void check_version(struct client *c)
     struct client_call call = {.op = CLIENT_GET_STATUS};
     if (!client_do(c, &call, NULL))
         return;
-    const json *version =
-        json_get_nocase(json_get_nocase(call.value, S("versionInfo")), S("version"));
+    const json *version = member(member(call.value, "versionInfo"), "version");
     if (json_is_null(version) || str_eq(major_minor(json_str(version)), major_minor(S(AM_VERSION))))
         return;
     buf_printf(&c->t->notes,

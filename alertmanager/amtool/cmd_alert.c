@@ -14,8 +14,7 @@ static str bool_text(bool b)
 // The state parameters are always sent. The filters are sent as typed, for the server to parse.
 struct url_params cmd_alert_params(struct amtool *t)
 {
-    struct url_params p = {
-        .items = arena_array(&t->mem, struct url_param, t->args.count + FIXED_PARAMS)};
+    struct url_params p = args_filters(t, FIXED_PARAMS);
     bool has_state =
         t->alerts.active || t->alerts.silenced || t->alerts.inhibited || t->alerts.unprocessed;
     args_add_param(&p, "active", bool_text(t->alerts.active || !has_state));
@@ -24,8 +23,6 @@ struct url_params cmd_alert_params(struct amtool *t)
     args_add_param(&p, "unprocessed", bool_text(t->alerts.unprocessed));
     if (t->alerts.receiver.n)
         args_add_param(&p, "receiver", t->alerts.receiver);
-    for (size_t i = 0; i < t->args.count; i++)
-        args_add_param(&p, "filter", t->args.items[i]);
     return p;
 }
 

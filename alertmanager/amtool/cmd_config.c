@@ -13,7 +13,7 @@ bool cmd_cluster_show(struct amtool *t, struct err *err)
     struct output o = output_of(t);
     if (!load_status(t, &status, err))
         return false;
-    output_cluster(&t->out, &o, json_get_nocase(status, S("cluster")));
+    output_cluster(&t->out, &o, member(status, "cluster"));
     return true;
 }
 
@@ -36,7 +36,7 @@ bool cmd_routes_show(struct amtool *t, struct err *err)
     if (!config)
         return false;
     buf_put(&t->out, S("Routing tree:\n"));
-    route_tree_put(&t->out, config->route);
+    route_tree_put(&t->out, config->route, NULL);
     buf_put_c(&t->out, '\n');
     return true;
 }
@@ -90,7 +90,7 @@ static bool test_routes(struct amtool *t, const struct config *config, const str
     defer(buf_done) struct buf receivers = {0};
     if (t->routes.with_tree) {
         buf_put(&t->out, S("Matching routes:\n"));
-        route_tree_put_matching(&t->out, config->route, labels);
+        route_tree_put(&t->out, config->route, labels);
         buf_put(&t->out, S("\n\n"));
     }
     put_receivers(config->route, labels, &receivers);

@@ -41,14 +41,6 @@ static bool send_test(struct client *c, bool is_resolved, struct json_list *tria
     return true;
 }
 
-static size_t count_failed(const struct json_list *trials)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < trials->count; i++)
-        count += !json_bool(json_get_nocase(trials->items[i], S("delivered")));
-    return count;
-}
-
 bool cmd_receivers_test(struct amtool *t, struct err *err)
 {
     struct client client;
@@ -63,7 +55,9 @@ bool cmd_receivers_test(struct amtool *t, struct err *err)
         (t->test.is_resolved && !send_test(&client, true, &trials, err)))
         return false;
     output_trials(&t->out, &o, &trials);
-    size_t failed = count_failed(&trials);
+    size_t failed = 0;
+    for (size_t i = 0; i < trials.count; i++)
+        failed += !json_bool(member(trials.items[i], "delivered"));
     return failed == 0 ||
            err_set(err, ERR_INVALID, "%zu of %zu messages failed", failed, trials.count);
 }

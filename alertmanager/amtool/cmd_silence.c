@@ -4,13 +4,14 @@
 #include "alertmanager/amtool/client.h"
 #include "alertmanager/amtool/output.h"
 #include "base/core/controls.h"
+#include "notify/json_members.h"
 
 // ---- query -------------------------------------------------------------------------------------
 
 // The server filters only by matchers, so the time, author and ID are filtered here.
 static bool is_wanted(const struct amtool *t, const json *v, const struct gotime *now)
 {
-    struct gotime end = model_time(json_get_nocase(v, S("endsAt")));
+    struct gotime end = model_time(member(v, "endsAt"));
     int order = gotime_cmp(&end, now);
     if (t->silences.expired ? order > 0 : order < 0)
         return false;
@@ -21,8 +22,8 @@ static bool is_wanted(const struct amtool *t, const json *v, const struct gotime
         if (expired ? order < 0 : order > 0)
             return false;
     }
-    str id = json_str(json_get_nocase(v, S("id")));
-    str author = json_str(json_get_nocase(v, S("createdBy")));
+    str id = member_text(v, "id");
+    str author = member_text(v, "createdBy");
     return (t->silences.created_by.n == 0 || str_eq(t->silences.created_by, author)) &&
            (t->silences.id.n == 0 || str_eq(t->silences.id, id));
 }
@@ -43,8 +44,7 @@ static struct json_list wanted_silences(struct amtool *t, const json *all)
 static void put_ids(struct buf *out, const struct json_list *silences)
 {
     for (size_t i = 0; i < silences->count; i++) {
-        buf_put(out, json_str(json_get_nocase(silences->items[i], S("id"))));
-        buf_put_c(out, '\n');
+        buf_printf(out, "%.*s\n", STR(member_text(silences->items[i], "id")));
     }
 }
 
@@ -103,11 +103,8 @@ static str silence_body(struct amtool *t, const struct matchers *matchers, const
     struct json_writer w = {.out = &body};
     json_object_begin(&w);
     if (annotations->count) {
-        json_member_object(&w, "annotations");
-        for (size_t i = 0; i < annotations->count; i++)
-            json_member_str(&w, arena_c(&t->mem, annotations->items[i].name),
-                            annotations->items[i].value);
-        json_object_end(&w);
+        json_put_key(&w, S("annotations"));
+        json_put_label_array(&w, annotations->items, annotations->count);
     }
     json_member_str(&w, "comment", t->silence.comment);
     json_member_str(&w, "createdBy", t->silence.author);
@@ -155,8 +152,7 @@ bool cmd_silence_add(struct amtool *t, struct err *err)
     matchers_done(&matchers);
     if (!ok || !client_open(&client, t, err) || !client_do(&client, &call, err))
         return false;
-    buf_put(&t->out, json_str(json_get_nocase(call.value, S("silenceID"))));
-    buf_put_c(&t->out, '\n');
+    buf_printf(&t->out, "%.*s\n", STR(member_text(call.value, "silenceID")));
     return true;
 }
 

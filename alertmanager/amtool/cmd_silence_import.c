@@ -89,8 +89,7 @@ static void finish(struct upload *u)
 {
     struct import *im = u->import;
     if (u->call.err.code == ERR_NONE) {
-        buf_put(&im->t->out, json_str(json_get_nocase(u->call.value, S("silenceID"))));
-        buf_put_c(&im->t->out, '\n');
+        buf_printf(&im->t->out, "%.*s\n", STR(member_text(u->call.value, "silenceID")));
     } else if (is_in_overlay(u)) {
         buf_printf(&im->t->notes, "Skipped silence id='%.*s': the server has it in its overlay\n",
                    STR(u->id));
@@ -132,7 +131,7 @@ static void start_more(struct import *im)
             return;
         }
         u->import = im;
-        u->id = im->t->import.is_forced ? S("") : json_str(json_get_nocase(u->silence, S("id")));
+        u->id = im->t->import.is_forced ? S("") : member_text(u->silence, "id");
         u->call =
             (struct client_call){.op = CLIENT_POST_SILENCES, .mem = &u->mem, .on_done = on_posted};
         im->count++;

@@ -16,17 +16,16 @@ static str json_text(str text, struct arena *mem)
 static bool make_changes(struct amtool *t, const json *silence, struct model_change *changes,
                          struct err *err)
 {
-    struct span span = {.start = model_time(json_get_nocase(silence, S("startsAt"))),
-                        .end = model_time(json_get_nocase(silence, S("endsAt")))};
-    str comment = json_str(json_get_nocase(silence, S("comment")));
-    if (json_is_null(json_get_nocase(silence, S("startsAt"))) ||
-        json_is_null(json_get_nocase(silence, S("endsAt"))))
+    struct span span = {.start = model_time(member(silence, "startsAt")),
+                        .end = model_time(member(silence, "endsAt"))};
+    str comment = member_text(silence, "comment");
+    if (json_is_null(member(silence, "startsAt")) || json_is_null(member(silence, "endsAt")))
         return err_set(err, ERR_INVALID, "the server's answer is no silence");
     if (!args_span(&t->silence, &span, err))
         return false;
     if (t->silence.comment.n)
         comment = t->silence.comment;
-    str id = json_str(json_get_nocase(silence, S("id")));
+    str id = member_text(silence, "id");
     changes[CHANGE_ID] = (struct model_change){S("id"), json_text(id, &t->mem)};
     changes[CHANGE_START] = (struct model_change){
         S("startsAt"), json_text(model_time_text(span.start, &t->mem), &t->mem)};
@@ -68,8 +67,7 @@ static bool update(struct amtool *t, struct client *client, str id, struct json_
     post.body = changed_text(t, MODEL_NEW_SILENCE, get.value, changes);
     if (!client_do(client, &post, err))
         return false;
-    changes[CHANGE_ID].text =
-        json_text(json_str(json_get_nocase(post.value, S("silenceID"))), &t->mem);
+    changes[CHANGE_ID].text = json_text(member_text(post.value, "silenceID"), &t->mem);
     str text = changed_text(t, MODEL_SILENCE, get.value, changes);
     const json *v = json_parse(text, false, &t->mem, err);
     updated->items[updated->count++] = v;
@@ -92,8 +90,7 @@ bool cmd_silence_update(struct amtool *t, struct err *err)
     if (!t->silence.is_quiet)
         output_silences(&t->out, &o, &updated);
     for (size_t i = 0; t->silence.is_quiet && i < updated.count; i++) {
-        buf_put(&t->out, json_str(json_get_nocase(updated.items[i], S("id"))));
-        buf_put_c(&t->out, '\n');
+        buf_printf(&t->out, "%.*s\n", STR(member_text(updated.items[i], "id")));
     }
     return updated.count == t->args.count ||
            err_set(err, ERR_INVALID, "couldn't update %zu out of %zu silences",

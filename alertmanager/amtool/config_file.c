@@ -27,10 +27,6 @@ static bool add_pairs(struct amtool_defaults *d, const struct yaml_node *documen
         return true;
     if (document->kind != YAML_MAPPING)
         return mismatch(document, "map[string]string", err);
-    struct yaml_str_pair *items =
-        arena_array(mem, struct yaml_str_pair, d->count + document->count);
-    if (d->count)
-        memcpy(items, d->items, d->count * sizeof(*items));
     for (size_t i = 0; i < document->count; i++) {
         const struct yaml_member *m = &document->members[i];
         if (m->value->kind == YAML_MAPPING || m->value->kind == YAML_SEQUENCE)
@@ -38,11 +34,10 @@ static bool add_pairs(struct amtool_defaults *d, const struct yaml_node *documen
         bool is_legacy = str_eq(m->key->text, LEGACY_NAME);
         if (is_legacy && yaml_get(document, LEGACY_FOR))
             continue;
-        items[d->count++] =
-            (struct yaml_str_pair){is_legacy ? LEGACY_FOR : m->key->text,
-                                   m->value->kind == YAML_NULL ? S("") : m->value->text};
+        vec_push_in(d, mem,
+                    (struct yaml_str_pair){is_legacy ? LEGACY_FOR : m->key->text,
+                                           m->value->kind == YAML_NULL ? S("") : m->value->text});
     }
-    d->items = items;
     return true;
 }
 
@@ -84,11 +79,10 @@ bool amtool_defaults_load(struct env *env, const char *home, struct arena *mem,
 bool amtool_default_find(void *defaults, const struct flag *flag, str *ret)
 {
     const struct amtool_defaults *d = defaults;
-    for (size_t i = 0; i < d->count; i++) { // the first file that sets the flag wins
-        if (str_eq(d->items[i].key, str_c(flag->name))) {
-            *ret = d->items[i].value;
-            return true;
-        }
-    }
-    return false;
+    // The first file that sets the flag wins.
+    const str *value =
+        yaml_str_map_find(&(struct yaml_str_map){d->items, d->count}, str_c(flag->name));
+    if (value)
+        *ret = *value;
+    return value != NULL;
 }

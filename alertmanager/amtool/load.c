@@ -49,13 +49,14 @@ void load_put_findings(struct amtool *t, struct config_findings *findings)
         buf_printf(&t->notes, "Only the first %d errors are shown.\n", CONFIG_ERRORS_MAX);
 }
 
-struct config *load_config_of_server(struct amtool *t, struct err *err)
+// Loads the active configuration of the server, which omits the secrets.
+static struct config *load_config_of_server(struct amtool *t, struct err *err)
 {
     const json *status;
     struct config_options options = load_printed_options(t);
     if (!load_status(t, &status, err))
         return NULL;
-    const json *original = json_get_nocase(json_get_nocase(status, S("config")), S("original"));
+    const json *original = member(member(status, "config"), "original");
     struct config *config = config_load(json_str(original), S(""), &options, err);
     if (config)
         skeleton_add_overlay(config, json_str(original), &options);

@@ -15,8 +15,6 @@ struct config *load_config_file(struct amtool *t, str path, struct err *err);
 void load_put_findings(struct amtool *t, struct config_findings *findings); // sorted, to `notes`
 // Adds --config.overlay-file, if it is given. `notes` gets its problems.
 void load_overlay(struct amtool *t, struct config *config, const struct config_options *options);
-// Loads the active configuration of the server, which omits the secrets.
-struct config *load_config_of_server(struct amtool *t, struct err *err);
 // Loads --config.file, or else the configuration of the server.
 struct config *load_config_chosen(struct amtool *t, struct err *err);
 

@@ -63,8 +63,7 @@ static void put_json_list(struct buf *out, const struct model *m, const struct j
 
 static void put_json(struct buf *out, const struct model *m, const json *v)
 {
-    struct json_writer w = {.out = out};
-    model_put(&w, m, v, NULL, 0);
+    model_put(&(struct json_writer){.out = out}, m, v, NULL, 0);
     buf_put_c(out, '\n');
 }
 

@@ -14,11 +14,6 @@ struct tree {
     const struct labels *labels; // NULL: draw all routes
 };
 
-static bool is_shown(const struct tree *t, const struct route *r)
-{
-    return !t->labels || matchers_match(&r->matchers, t->labels);
-}
-
 // Returns the first child at index `from` or later that is drawn, or NULL.
 static const struct route *next_shown(const struct tree *t, const struct route *parent, size_t from,
                                       size_t *ret_index)
@@ -27,7 +22,7 @@ static const struct route *next_shown(const struct tree *t, const struct route *
     bool is_taken = t->labels && from > 0 && from <= parent->written_count;
     for (size_t i = from; i < (is_taken ? parent->written_count : parent->child_count); i++) {
         const struct route *r = parent->children[i];
-        if (is_shown(t, r)) {
+        if (!t->labels || matchers_match(&r->matchers, t->labels)) {
             *ret_index = i;
             return r;
         }
@@ -69,20 +64,10 @@ static void put_route(struct tree *t, const struct route *r, bool is_last)
     t->indent.n = indent;
 }
 
-static void put_tree(struct buf *out, const struct route *root, const struct labels *l)
+void route_tree_put(struct buf *out, const struct route *root, const struct labels *l)
 {
     struct tree t = {.out = out, .labels = l};
     buf_put(out, S(".\n"));
     put_route(&t, root, true);
     buf_done(&t.indent);
-}
-
-void route_tree_put(struct buf *out, const struct route *root)
-{
-    put_tree(out, root, NULL);
-}
-
-void route_tree_put_matching(struct buf *out, const struct route *root, const struct labels *l)
-{
-    put_tree(out, root, l);
 }

@@ -3,7 +3,7 @@
 #pragma once
 #include "alertmanager/config/route.h"
 
-// Draws all routes, with their receivers and their `continue` setting.
-void route_tree_put(struct buf *out, const struct route *root);
-// Draws the routes that an alert with these labels matches. Only the leaves show their receivers.
-void route_tree_put_matching(struct buf *out, const struct route *root, const struct labels *l);
+// If `l` is NULL, it draws all routes, with their receivers and their `continue` setting. Otherwise
+// it draws the routes that an alert with these labels matches, and only the leaves show their
+// receivers.
+void route_tree_put(struct buf *out, const struct route *root, const struct labels *l);

@@ -58,10 +58,7 @@ static void split(struct table *t, str text, struct arena *mem)
 static void write_cell(struct buf *out, str text)
 {
     for (size_t i = 0; i < text.n; i++) {
-        if (is_tab(text.p[i]))
-            buf_put_c(out, ' ');
-        else
-            buf_put_c(out, text.p[i]);
+        buf_put_c(out, (char)(is_tab(text.p[i]) ? ' ' : text.p[i]));
     }
 }
 
