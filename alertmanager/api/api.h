@@ -63,6 +63,10 @@ void api_serve(struct web_request *r); // serves a path below /api/v2/
 
 // `body` includes the final newline.
 void api_reply_json(struct web_request *r, int status, str body);
+// Returns a writer for a body in the request's arena. api_reply_written adds a newline and sends
+// it.
+struct json_writer api_writer(struct web_request *r);
+void api_reply_written(struct web_request *r, int status, struct json_writer *w);
 // A JSON array that is encoded in pieces, as the client reads it. The first piece is encoded at
 // once, so a short list is sent whole. Embed it in its owner, set the first three members and zero
 // the rest.
@@ -237,3 +241,15 @@ void api_get_link_resolutions(struct web_request *r, str id);
 void api_get_history(struct web_request *r, str id);
 void api_get_history_alerts(struct web_request *r, str id);
 void api_get_history_summary(struct web_request *r, str id);
+
+// A list that is written while a map is walked.
+struct api_map_list {
+    struct am *am;
+    struct api_query query;
+    struct map_walk walk;
+    struct api_list response;
+};
+
+// Reads the request's query, and responds with the list. The owner of `put` is an api_map_list.
+void api_reply_map_list(struct web_request *r,
+                        bool (*put)(void *owner, struct json_writer *w, size_t full));

@@ -4,22 +4,8 @@
 // The filter describes an alert, and selects the groups that such an alert can be in. A matcher on
 // a label that is not among a group's labels is therefore ignored.
 #include "alertmanager/api/api.h"
+#include "alertmanager/api/pages/pages.h"
 #include "base/core/alloc.h"
-
-struct decision_list {
-    struct am *am;
-    struct api_query query;
-    struct map_walk walk; // walks am->delivery.decisions
-    struct api_list answer;
-};
-
-static void list_free(void *owner)
-{
-    struct decision_list *l = owner;
-    map_walk_end(&l->walk);
-    api_query_done(&l->query);
-    mem_free(l);
-}
 
 // ---- explanations for users ---------------------------------------------------------------------
 
@@ -135,9 +121,8 @@ static void put_meaning(struct buf *text, const struct decision *d)
 
 static void put_number(struct json_writer *w, const char *key, uint32_t value)
 {
-    if (!value)
-        return;
-    json_member_u64(w, key, value);
+    if (value)
+        json_member_u64(w, key, value);
 }
 
 static void put_decision(struct json_writer *w, struct cluster *cluster, const struct decision *d)
@@ -164,13 +149,11 @@ static void put_decision(struct json_writer *w, struct cluster *cluster, const s
 
 void json_put_decided(struct json_writer *w, struct cluster *cluster, const struct decided *d)
 {
-    defer(buf_done) struct buf integration = {0};
-    buf_printf(&integration, "%.*s[%u]", STR(d->key.integration), d->key.idx);
     json_object_begin(w);
     json_member_str(w, "groupKey", d->key.group_key);
     json_member_labels(w, "labels", d->group_labels);
     json_member_str(w, "receiver", d->key.receiver);
-    json_member_str(w, "integration", buf_str(&integration));
+    pages_put_integration(w, d->key.integration, d->key.idx);
     json_member_array(w, "decisions");
     for (uint32_t i = 0; i < d->count; i++)
         put_decision(w, cluster, &d->items[i]);
@@ -191,7 +174,7 @@ static bool can_hold(const struct labels *group, const struct matchers *alert)
     return true;
 }
 
-static bool fits(const struct decision_list *l, const struct decided *d)
+static bool fits(const struct api_map_list *l, const struct decided *d)
 {
     const struct api_query *q = &l->query;
     return (!q->receiver || regex_matches(q->receiver, d->key.receiver)) &&
@@ -200,7 +183,7 @@ static bool fits(const struct decision_list *l, const struct decided *d)
 
 static bool put_subjects(void *owner, struct json_writer *w, size_t full)
 {
-    struct decision_list *l = owner;
+    struct api_map_list *l = owner;
     struct slice slice = slice_begin(l->am->env, API_LIST_SLICE);
     while (w->out->n < full && slice_has_time(&slice)) {
         const struct decided *d = map_walk_next(&l->am->delivery.decisions.subjects, &l->walk);
@@ -214,12 +197,5 @@ static bool put_subjects(void *owner, struct json_writer *w, size_t full)
 
 void api_get_decisions(struct web_request *r, UNUSED str id)
 {
-    struct api_query query;
-    if (!api_query_read(r, &query))
-        return;
-    struct decision_list *l = mem_new(struct decision_list);
-    l->am = r->am;
-    l->query = query;
-    l->answer = (struct api_list){.put = put_subjects, .free = list_free, .owner = l};
-    api_reply_list(r, &l->answer);
+    api_reply_map_list(r, put_subjects);
 }

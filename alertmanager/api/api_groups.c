@@ -96,12 +96,6 @@ static bool is_of_alert(const void *item, const void *key)
     return ((const struct alert_receivers *)item)->labels == key;
 }
 
-static void begin_group(struct json_writer *w)
-{
-    json_object_begin(w);
-    json_member_array(w, "alerts");
-}
-
 static void end_group(struct json_writer *w, const struct listed_group *g)
 {
     json_array_end(w);
@@ -136,7 +130,8 @@ static bool put_groups(void *owner, struct json_writer *w, size_t full)
     while (l->group_at < l->count) {
         const struct listed_group *g = l->sort.from[l->group_at];
         if (g->kept && !l->is_in_group) {
-            begin_group(w);
+            json_object_begin(w);
+            json_member_array(w, "alerts");
             l->is_in_group = true;
         }
         while (l->alert_at < g->kept) {

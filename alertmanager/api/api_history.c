@@ -161,9 +161,8 @@ static bool read_csv_table(const struct url_params *p, struct history_call *c, s
 
 static void put_time(struct json_writer *w, const char *key, time_ns time)
 {
-    if (time == 0)
-        return;
-    json_member_time(w, key, time, 0);
+    if (time != 0)
+        json_member_time(w, key, time, 0);
 }
 
 // Takes the labels of an event. Returns NULL if the alert store does not have that alert.
@@ -332,15 +331,13 @@ static void respond(void *owner)
 {
     struct history_call *c = owner;
     struct web_request *r = c->r;
-    defer(buf_done) struct buf body = {0};
-    struct json_writer w = {.out = &body, .escape = JSON_ESCAPE_GO};
+    struct json_writer w = api_writer(r);
     json_object_begin(&w);
     c->put(&w, c);
     put_status(&w, r);
     json_object_end(&w);
-    buf_put_c(&body, '\n');
     call_free(c);
-    api_reply_json(r, 200, buf_str(&body));
+    api_reply_written(r, 200, &w);
 }
 
 static void add_firing(void *owner, struct alert *a, time_ns now)

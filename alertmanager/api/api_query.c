@@ -97,13 +97,9 @@ bool api_query_is_plain(const struct api_query *q)
 
 bool api_receiver_matches(const struct matchers *m, const struct config_receiver *receiver)
 {
-    const struct yaml_str_map *labels = &receiver->labels;
     for (size_t i = 0; i < m->count; i++) {
-        size_t at = 0;
-        while (at < labels->count && !str_eq(labels->items[at].key, m->items[i].name))
-            at++;
-        bool has = at < labels->count;
-        if (!matcher_matches_filter(&m->items[i], has ? labels->items[at].value : S(""), has))
+        const str *value = yaml_str_map_find(&receiver->labels, m->items[i].name);
+        if (!matcher_matches_filter(&m->items[i], value ? *value : S(""), value != NULL))
             return false;
     }
     return true;

@@ -2,6 +2,7 @@
 // POST /api/v2/receivers/test?receiver=team&integration=slack[0]: sends alerts, given as for
 // /api/v2/alerts, to one receiver and responds with the results.
 #include "alertmanager/api/api.h"
+#include "alertmanager/api/pages/pages.h"
 #include "alertmanager/wiring/receiver_test.h"
 #include "base/core/alloc.h"
 
@@ -21,10 +22,8 @@ static void request_free(void *owner)
 
 static void put_trial(struct json_writer *w, const struct receiver_trial *t)
 {
-    defer(buf_done) struct buf name = {0};
-    buf_printf(&name, "%.*s[%u]", STR(t->integration->ops->name), t->integration->idx);
     json_object_begin(w);
-    json_member_str(w, "integration", buf_str(&name));
+    pages_put_integration(w, t->integration->ops->name, t->integration->idx);
     json_member_str(w, "status", t->test->is_resolved ? S("resolved") : S("firing"));
     json_member_bool(w, "delivered", t->is_delivered);
     json_member_u64(w, "milliseconds", (uint64_t)(t->took / DUR_MS(1)));
@@ -37,14 +36,12 @@ static void put_trial(struct json_writer *w, const struct receiver_trial *t)
 static void on_tested(void *owner)
 {
     struct test_request *q = owner;
-    defer(buf_done) struct buf body = {0};
-    struct json_writer w = {.out = &body, .escape = JSON_ESCAPE_GO};
+    struct json_writer w = api_writer(q->r);
     json_array_begin(&w);
     for (size_t i = 0; i < q->test->trial_count; i++)
         put_trial(&w, &q->test->trials[i]);
     json_array_end(&w);
-    buf_put_c(&body, '\n');
-    api_reply_json(q->r, 200, buf_str(&body));
+    api_reply_written(q->r, 200, &w);
     request_free(q);
 }
 

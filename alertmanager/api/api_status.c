@@ -6,13 +6,6 @@
 #include "base/core/alloc.h"
 #include "base/env/work.h"
 
-static void put_addr_text(struct json_writer *w, const struct addr *a)
-{
-    defer(buf_done) struct buf text = {0};
-    buf_put_addr(&text, a);
-    json_put_str(w, buf_str(&text));
-}
-
 static void put_cluster(struct json_writer *w, struct cluster *c)
 {
     size_t count = 0;
@@ -23,32 +16,31 @@ static void put_cluster(struct json_writer *w, struct cluster *c)
     json_member_array(w, "peers");
     for (size_t i = 0; i < count; i++) {
         json_object_begin(w);
-        json_put_key(w, S("address"));
-        put_addr_text(w, &members[i].addr);
+        defer(buf_done) struct buf address = {0};
+        buf_put_addr(&address, &members[i].addr);
+        json_member_str(w, "address", buf_str(&address));
         json_member_str(w, "name", members[i].name);
         json_object_end(w);
     }
     json_array_end(w);
-    json_put_key(w, S("status"));
     if (c)
-        json_put_str(w,
-                     cluster_is_ready(c) || cluster_awaits_state(c) ? S("ready") : S("settling"));
+        json_member_str(w, "status",
+                        cluster_is_ready(c) || cluster_awaits_state(c) ? S("ready")
+                                                                       : S("settling"));
     else
-        json_put_str(w, S("disabled"));
+        json_member_str(w, "status", S("disabled"));
     json_object_end(w);
 }
 
 static void put_version(struct json_writer *w)
 {
-    const struct {
-        const char *key, *value;
-    } items[] = {
-        {"branch", AM_BRANCH},       {"buildDate", AM_BUILD_DATE}, {"buildUser", AM_BUILD_USER},
-        {"goVersion", AM_TOOLCHAIN}, {"revision", TOCSIN_COMMIT},  {"version", AM_VERSION},
-    };
-    json_object_begin(w);
-    for (size_t i = 0; i < ARRAY_LEN(items); i++)
-        json_put_pair(w, str_c(items[i].key), str_c(items[i].value));
+    json_member_object(w, "versionInfo");
+    json_member_str(w, "branch", str_c(AM_BRANCH));
+    json_member_str(w, "buildDate", str_c(AM_BUILD_DATE));
+    json_member_str(w, "buildUser", str_c(AM_BUILD_USER));
+    json_member_str(w, "goVersion", str_c(AM_TOOLCHAIN));
+    json_member_str(w, "revision", str_c(TOCSIN_COMMIT));
+    json_member_str(w, "version", str_c(AM_VERSION));
     json_object_end(w);
 }
 
@@ -117,7 +109,6 @@ void api_get_status(struct web_request *r, UNUSED str id)
     json_member_str(&w, "original", buf_str(&am->runtime->config->printed));
     json_object_end(&w);
     json_member_time(&w, "uptime", created_at, env_utc_offset_s(am->env, created_at));
-    json_put_key(&w, S("versionInfo"));
     put_version(&w);
     json_object_end(&w);
     buf_put_c(&body, '\n');
@@ -170,8 +161,7 @@ void api_get_receivers(struct web_request *r, UNUSED str id)
         api_reply_text(r, 400, err_str(&err));
         return;
     }
-    defer(buf_done) struct buf body = {0};
-    struct json_writer w = {.out = &body, .escape = JSON_ESCAPE_GO};
+    struct json_writer w = api_writer(r);
     json_array_begin(&w);
     for (size_t i = 0; i < config->receiver_count; i++) {
         const struct config_receiver *receiver = &config->receivers[i];
@@ -184,7 +174,6 @@ void api_get_receivers(struct web_request *r, UNUSED str id)
         json_object_end(&w);
     }
     json_array_end(&w);
-    buf_put_c(&body, '\n');
     matchers_done(&matchers);
-    api_reply_json(r, 200, buf_str(&body));
+    api_reply_written(r, 200, &w);
 }

@@ -315,13 +315,8 @@ bool caller_require_own_edit(struct web_request *r, const struct silence_input *
 // A responder without a team's limit gets an empty object, which every silence satisfies.
 static void put_team(void *writer, const struct access_grant *grant)
 {
-    struct json_writer *w = writer;
-    if (!(grant->included_roles & ACCESS_RESPONDER))
-        return;
-    json_object_begin(w);
-    for (size_t i = 0; i < grant->silences_need.count; i++)
-        json_put_pair(w, grant->silences_need.items[i].key, grant->silences_need.items[i].value);
-    json_object_end(w);
+    if (grant->included_roles & ACCESS_RESPONDER)
+        json_put_str_map(writer, &grant->silences_need);
 }
 
 void caller_put_json(const struct web_request *r, struct json_writer *w)

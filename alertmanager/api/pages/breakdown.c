@@ -94,9 +94,8 @@ void breakdown_done(struct breakdown *b)
 
 static void put_label(struct json_writer *w, str name, str value)
 {
-    if (value.n == 0)
-        return;
-    json_put_pair(w, name, value);
+    if (value.n > 0)
+        json_put_pair(w, name, value);
 }
 
 static void put_labels(struct json_writer *w, str by, const struct breakdown_part *p)

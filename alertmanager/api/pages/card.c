@@ -112,7 +112,7 @@ static void count_alert(struct card *c, const struct card_row *row, const struct
         compare_places(c, a->labels);
     struct card_episode episode = {alert_ref(a), row->route, row->severity,
                                    row->is_silenced || row->is_inhibited, row->is_acknowledged};
-    buf_put(&c->episodes, str_from(&episode, sizeof(episode)));
+    vec_push(&c->episodes, episode);
 }
 
 void card_add(struct card *c, const struct card_row *row, const struct ack *ack)
@@ -154,10 +154,9 @@ bool card_break_down(struct card *c, uint64_t seed)
         *c->counts =
             (struct card_counts){.parts = {.by = by, .seed = seed}, .severities.seed = seed};
     }
-    const struct card_episode *episodes = (const struct card_episode *)c->episodes.p;
-    size_t count = c->episodes.n / sizeof(*episodes);
+    size_t count = c->episodes.count;
     for (size_t end = MIN(c->counted + EPISODES_PER_CHECK, count); c->counted < end; c->counted++) {
-        const struct card_episode *e = &episodes[c->counted];
+        const struct card_episode *e = &c->episodes.items[c->counted];
         breakdown_add(&c->counts->parts, e->alert, e->severity, e->is_acknowledged);
         breakdown_add(&c->counts->severities, e->alert, e->severity, e->is_acknowledged);
     }
@@ -262,11 +261,10 @@ static void check_episode(struct card *c, struct am *am, const struct route *rou
 
 bool card_check_deliveries(struct card *c, struct am *am, const struct route *root)
 {
-    const struct card_episode *episodes = (const struct card_episode *)c->episodes.p;
-    size_t count = c->episodes.n / sizeof(*episodes);
+    size_t count = c->episodes.count;
     defer(route_list_done) struct route_list routes = {0};
     for (size_t end = MIN(c->checked + EPISODES_PER_CHECK, count); c->checked < end; c->checked++) {
-        const struct card_episode *e = &episodes[c->checked];
+        const struct card_episode *e = &c->episodes.items[c->checked];
         check_episode(c, am, e->route, e);
         routes.count = 0;
         if (root)
@@ -299,10 +297,9 @@ void card_done(struct card *c)
         breakdown_done(&c->counts->severities);
         mem_free(c->counts);
     }
-    const struct card_episode *episodes = (const struct card_episode *)c->episodes.p;
-    for (size_t i = 0; i < c->episodes.n / sizeof(*episodes); i++)
-        alert_unref(episodes[i].alert);
-    buf_done(&c->episodes);
+    for (size_t i = 0; i < c->episodes.count; i++)
+        alert_unref(c->episodes.items[i].alert);
+    vec_done(&c->episodes);
     alert_unref(c->first);
     labels_unref(c->labels);
 }

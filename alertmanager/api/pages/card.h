@@ -11,6 +11,7 @@
 #include "alertmanager/api/pages/breakdown.h"
 #include "alertmanager/api/pages/pages.h"
 #include "base/core/heap.h"
+#include "base/core/vec.h"
 #include "base/model/severity.h"
 
 #define CARD_BYTES           650 // memory per card, including its rows and labels
@@ -96,7 +97,7 @@ struct card {
     size_t rows_from, rows_to; // the requested range of rows
     struct card_ack *acks;
     size_t ack_count;
-    struct buf episodes;        // a struct card_episode for each alert
+    VEC(struct card_episode) episodes; // one for each alert
     unsigned varying_places;    // the lowest bit marks the first of card.c's PLACES that varies
     struct card_counts *counts; // NULL until card_break_down
     size_t counted;             // how many of `episodes` are in `counts`
