@@ -75,23 +75,23 @@ bool warner_has_shape(struct warner *w, enum warning_check check, str text, cons
     return matcher_matches_value(m, text);
 }
 
-static void add_finding(struct warner *w, struct warning warning, enum diagnostic_level level)
+static void add_finding(struct warner *w, enum warning_check check, const struct yaml_node *node,
+                        const struct route *route, struct diagnostic d)
 {
-    config_findings_add(w->findings, warning.node,
-                        (struct diagnostic){.file = w->config->path,
-                                            .level = level,
-                                            .check = warning_check_name(warning.check),
-                                            .message = warning.message,
-                                            .advice = warning.advice});
+    d.file = w->config->path;
+    d.check = warning_check_name(check);
+    config_findings_add(w->findings, node, d);
     if (w->opt->routes)
-        vec_push(w->opt->routes, warning.route);
+        vec_push(w->opt->routes, route);
 }
 
-void warner_add(struct warner *w, struct warning warning)
+void warner_add(struct warner *w, enum warning_check check, const struct yaml_node *node,
+                const struct route *route, str message, str advice)
 {
-    if (warner_wants(w, warning.check) && ++w->counts[warning.check] <= WARNINGS_PER_CHECK_MAX)
-        add_finding(w, warning,
-                    warning.check >= WARNING_FIRST_INFO ? DIAGNOSTIC_INFO : DIAGNOSTIC_WARNING);
+    struct diagnostic d = {.message = message, .advice = advice};
+    d.level = check >= WARNING_FIRST_INFO ? DIAGNOSTIC_INFO : DIAGNOSTIC_WARNING;
+    if (warner_wants(w, check) && ++w->counts[check] <= WARNINGS_PER_CHECK_MAX)
+        add_finding(w, check, node, route, d);
 }
 
 static void report_limit(struct warner *w, enum warning_check check)
@@ -102,7 +102,8 @@ static void report_limit(struct warner *w, enum warning_check check)
                       ? arena_printf(&w->mem, "only the first %d warnings of this check are shown",
                                      WARNINGS_PER_CHECK_MAX)
                       : S("this check stopped early, because the configuration is too large");
-    add_finding(w, (struct warning){.check = check, .message = message}, DIAGNOSTIC_INFO);
+    add_finding(w, check, NULL, NULL,
+                (struct diagnostic){.level = DIAGNOSTIC_INFO, .message = message});
 }
 
 void warning_put_matcher(struct buf *out, const struct matcher *m)
@@ -145,7 +146,7 @@ void warner_add_impossible(struct warner *w, enum warning_check check, const str
                                   "out of that route, or change its matchers")
                               : S("all matchers must match; to accept one of several values, "
                                   "write one matcher such as name=~\"a|b\"");
-    warner_add(w, (struct warning){check, last->owner, route, buf_str(&message), advice});
+    warner_add(w, check, last->owner, route, buf_str(&message), advice);
 }
 
 // ---- all checks ---------------------------------------------------------------------------------
@@ -162,10 +163,8 @@ void config_warnings(const struct config *config, const struct warning_options *
     warn_of_written_intervals(&w);
     warn_of_variables(&w);
     for (size_t i = 0; i < config->sources.empty_patterns.count; i++)
-        warner_add(&w, (struct warning){.check = WARNING_EMPTY_INCLUDE,
-                                        .node = config->sources.empty_patterns.items[i],
-                                        .message = S("the pattern adds no file"),
-                                        .advice = S(CONFIG_PATTERN_ADVICE)});
+        warner_add(&w, WARNING_EMPTY_INCLUDE, config->sources.empty_patterns.items[i], NULL,
+                   S("the pattern adds no file"), S(CONFIG_PATTERN_ADVICE));
     for (size_t i = 0; i < config->receiver_count; i++) {
         warn_of_receiver(&w, &config->receivers[i]);
         warn_of_payloads(&w, &config->receivers[i]);

@@ -124,8 +124,7 @@ static void report(struct warner *w, const struct route *escalation, const struc
         STR(config_place_text(pager->node, &w->mem)), why.is_inactive ? "inactive" : "muted");
     str advice = arena_printf(&w->mem, "give the escalation the same %s_time_intervals",
                               why.is_inactive ? "active" : "mute");
-    warner_add(w, (struct warning){WARNING_UNMUTED_ESCALATION, escalation->node, escalation,
-                                   message, advice});
+    warner_add(w, WARNING_UNMUTED_ESCALATION, escalation->node, escalation, message, advice);
 }
 
 static bool are_same_names(struct str_list a, struct str_list b)

@@ -38,18 +38,16 @@ static void warn_if_broad(struct warner *w, const struct config_rule *rule, stru
     bool targets_all = matches_all_alerts(w, target);
     if (targets_all == matches_all_alerts(w, source) || hides_named_alerts(source, target))
         return;
-    warner_add(w, (struct warning){
-                      .check = WARNING_BROAD_INHIBITION,
-                      .node = rule->node,
-                      .message = targets_all ? S("one source alert inhibits all other alerts: the "
-                                                 "target matches every alert, and there is no "
-                                                 "\"equal\"")
-                                             : S("any other alert inhibits all targets: the source "
-                                                 "matches every alert, and there is no \"equal\""),
-                      .advice = targets_all ? S("add target_matchers, or list the labels that both "
-                                                "alerts must share in \"equal\"")
-                                            : S("add source_matchers, or list the labels that both "
-                                                "alerts must share in \"equal\"")});
+    const char *effect = targets_all ? "one source alert inhibits all other alerts"
+                                     : "any other alert inhibits all targets";
+    const char *side = targets_all ? "target" : "source";
+    warner_add(
+        w, WARNING_BROAD_INHIBITION, rule->node, NULL,
+        arena_printf(&w->mem, "%s: the %s matches every alert, and there is no \"equal\"", effect,
+                     side),
+        arena_printf(&w->mem,
+                     "add %s_matchers, or list the labels that both alerts must share in \"equal\"",
+                     side));
 }
 
 // Returns true if the terms accept only severities that are among `words`.
@@ -73,15 +71,14 @@ static void warn_of_severities(struct warner *w, const struct config_rule *rule,
         return;
     if (target.count == 1 && has_severity(source, "warning warn info") &&
         has_severity(target, "critical page"))
-        warner_add(w, (struct warning){WARNING_REVERSED_INHIBITION, rule->node, NULL,
-                                       S("the less severe alert inhibits the more severe one"),
-                                       S("swap the sides: the source mutes the target")});
+        warner_add(w, WARNING_REVERSED_INHIBITION, rule->node, NULL,
+                   S("the less severe alert inhibits the more severe one"),
+                   S("swap the sides: the source mutes the target"));
     else if (rule->equal.count == 0 && has_severity(source, "critical page") &&
              has_severity(target, "warning warn info"))
-        warner_add(w, (struct warning){
-                          WARNING_DOUBTFUL_INHIBITION, rule->node, NULL,
-                          S("any alert of this severity inhibits all targets, however unrelated"),
-                          S("list the labels that both alerts must share in \"equal\"")});
+        warner_add(w, WARNING_DOUBTFUL_INHIBITION, rule->node, NULL,
+                   S("any alert of this severity inhibits all targets, however unrelated"),
+                   S("list the labels that both alerts must share in \"equal\""));
 }
 
 // An inhibited alert matches the target, and also the source's matchers of the equal labels.
@@ -101,22 +98,22 @@ static bool warn_if_ineffective(struct warner *w, const struct config_rule *rule
                                 struct terms source, struct terms target)
 {
     struct steps *steps = &w->steps[WARNING_INEFFECTIVE_INHIBITION];
-    struct warning warning = {.check = WARNING_INEFFECTIVE_INHIBITION, .node = rule->node};
+    str message, advice;
     const struct condition *c = inhibited_by(rule, source, target, steps, &w->mem);
     if (condition_is_impossible(c)) {
-        warning.message = arena_printf(
+        message = arena_printf(
             &w->mem, "this rule inhibits nothing: source and target never have the same \"%.*s\"",
             STR(c->term->matcher->name));
-        warning.advice = S("remove that label from \"equal\"");
+        advice = S("remove that label from \"equal\"");
     } else if (source.count + rule->equal.count > 0 && condition_implies(c, source, steps) &&
                condition_implies(condition_and(NULL, source, steps, &w->mem), target, steps)) {
-        warning.message = S("this rule inhibits nothing: source and target match the same alerts");
-        warning.advice = source.count ? S("give the sides different matchers")
-                                      : S("if this belongs to the rule before it, remove the dash");
+        message = S("this rule inhibits nothing: source and target match the same alerts");
+        advice = source.count ? S("give the sides different matchers")
+                              : S("if this belongs to the rule before it, remove the dash");
     } else {
         return false;
     }
-    warner_add(w, warning);
+    warner_add(w, WARNING_INEFFECTIVE_INHIBITION, rule->node, NULL, message, advice);
     return true;
 }
 
@@ -175,11 +172,10 @@ static void warn_if_unconfined(struct warner *w, const struct config_rule *rule,
         find_routes(w, rule->node->source, routes);
     if (routes->count &&
         !is_within(inhibited_by(rule, source, target, steps, &w->mem), routes, steps))
-        warner_add(w, (struct warning){
-                          WARNING_UNCONFINED_INHIBITION, rule->node, NULL,
-                          S("this rule can inhibit alerts that no route of its file matches"),
-                          S("repeat the route's matchers in target_matchers, or give the include "
-                            "matchers; a rule for all teams belongs in the main file")});
+        warner_add(w, WARNING_UNCONFINED_INHIBITION, rule->node, NULL,
+                   S("this rule can inhibit alerts that no route of its file matches"),
+                   S("repeat the route's matchers in target_matchers, or give the include "
+                     "matchers; a rule for all teams belongs in the main file"));
 }
 
 void warn_of_inhibitions(struct warner *w)

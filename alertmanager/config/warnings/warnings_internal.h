@@ -17,19 +17,14 @@ struct warner {
     struct steps steps[WARNING_CHECK_COUNT];
 };
 
-struct warning {
-    enum warning_check check;
-    const struct yaml_node *node;
-    const struct route *route; // NULL if the warning is not about a route
-    str message, advice;
-};
-
 // Returns false if the check is disabled or has reached a limit.
 bool warner_wants(const struct warner *w, enum warning_check check);
 // Returns true if the check is wanted and `shape`, a constant regular expression, matches all of
 // `text`.
 bool warner_has_shape(struct warner *w, enum warning_check check, str text, const char *shape);
-void warner_add(struct warner *w, struct warning warning);
+// `route` is NULL if the warning is not about a route.
+void warner_add(struct warner *w, enum warning_check check, const struct yaml_node *node,
+                const struct route *route, str message, str advice);
 // Reports matchers that contradict each other. `subject` names them, such as "this route".
 void warner_add_impossible(struct warner *w, enum warning_check check, const struct condition *c,
                            const char *subject, const struct route *route);

@@ -159,20 +159,19 @@ void warn_of_time_intervals(struct warner *w, const struct route *r)
             &w->mem, "this route never notifies \"%.*s\": no time in the next %d years is in %.*s",
             STR(r->receiver->name), WARNING_YEARS,
             STR(describe(r->active_intervals, active, &w->mem)));
-        warner_add(w,
-                   (struct warning){WARNING_NEVER_ACTIVE,
-                                    config_key_node(r->node, "active_time_intervals"), r, message,
-                                    S("look for past years, empty lists and dates that do not "
-                                      "exist; all fields of an interval must match at once")});
+        warner_add(w, WARNING_NEVER_ACTIVE, config_key_node(r->node, "active_time_intervals"), r,
+                   message,
+                   S("look for past years, empty lists and dates that do not "
+                     "exist; all fields of an interval must match at once"));
     } else if (muted && warner_wants(w, WARNING_ALWAYS_MUTED) && is_always_muted(w, r)) {
         str message =
             arena_printf(&w->mem, "this route never notifies \"%.*s\": it is muted %s by %.*s",
                          STR(r->receiver->name), active ? "whenever it is active" : "at all times",
                          STR(describe(r->mute_intervals, muted, &w->mem)));
-        warner_add(w, (struct warning){WARNING_ALWAYS_MUTED,
-                                       config_key_node(r->node, "mute_time_intervals"), r, message,
-                                       S("each list item of an interval mutes on its own; to "
-                                         "combine weekdays and times, write them in one item")});
+        warner_add(w, WARNING_ALWAYS_MUTED, config_key_node(r->node, "mute_time_intervals"), r,
+                   message,
+                   S("each list item of an interval mutes on its own; to "
+                     "combine weekdays and times, write them in one item"));
     }
 }
 
@@ -199,8 +198,8 @@ static void warn_of_last_minute(struct warner *w, const struct named_interval *n
             continue;
         str message = arena_printf(
             &w->mem, "this range of \"%.*s\" leaves out the last minute of the day", STR(name));
-        warner_add(w, (struct warning){WARNING_DOUBTFUL_INTERVAL, end, NULL, message,
-                                       S("the end is exclusive; write 24:00 for midnight")});
+        warner_add(w, WARNING_DOUBTFUL_INTERVAL, end, NULL, message,
+                   S("the end is exclusive; write 24:00 for midnight"));
     }
 }
 
@@ -215,12 +214,11 @@ static void warn_if_split(struct warner *w, const struct named_interval *named)
     for (size_t i = 1; i < named->intervals.count; i++) {
         const struct time_interval *a = &all[i - 1], *b = &all[i];
         if ((!a->times.count && !has_days(b)) || (!has_days(a) && !b->times.count))
-            warner_add(w,
-                       (struct warning){WARNING_STRAY_DASH,
-                                        yaml_get(named->node, S("time_intervals"))->items[i], NULL,
-                                        S("the dash begins a new interval: the silence mutes all "
-                                          "day on those days, and at those times on every day"),
-                                        S("to combine the days and the times, remove the dash")});
+            warner_add(w, WARNING_STRAY_DASH, yaml_get(named->node, S("time_intervals"))->items[i],
+                       NULL,
+                       S("the dash begins a new interval: the silence mutes all "
+                         "day on those days, and at those times on every day"),
+                       S("to combine the days and the times, remove the dash"));
     }
 }
 

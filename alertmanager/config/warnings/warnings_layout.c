@@ -30,11 +30,10 @@ static void warn_if_split(struct warner *w, const struct route *r, const struct 
     if (!took_receiver && !took_continue)
         return;
     bool is_bare = r->node->count == count_matcher_keys(r);
-    warner_add(w, (struct warning){
-                      is_bare ? WARNING_STRAY_DASH : WARNING_DOUBTFUL_ROUTE, next->node, next,
-                      S("the dash begins a new route, which matches every alert: the matchers "
-                        "before it do not apply"),
-                      S("remove the dash; if two routes are meant, name a receiver in each")});
+    warner_add(w, is_bare ? WARNING_STRAY_DASH : WARNING_DOUBTFUL_ROUTE, next->node, next,
+               S("the dash begins a new route, which matches every alert: the matchers "
+                 "before it do not apply"),
+               S("remove the dash; if two routes are meant, name a receiver in each"));
 }
 
 // Alerts can have a label "receiver", so that one counts only if the route lacks what it names.
@@ -44,12 +43,10 @@ static void warn_if_indented(struct warner *w, const struct route *r, const stru
         !(str_eq(m->name, S("receiver")) && !has_key(r, "receiver") && !r->written_count &&
           config_find_receiver(w->config, m->value)))
         return;
-    warner_add(w,
-               (struct warning){
-                   WARNING_MISTYPED_MATCHER, r->node, r,
-                   arena_printf(&w->mem, "\"%.*s\" is among the matchers, so it is read as a label",
-                                STR(m->name)),
-                   S("indent it like the route's other keys")});
+    warner_add(w, WARNING_MISTYPED_MATCHER, r->node, r,
+               arena_printf(&w->mem, "\"%.*s\" is among the matchers, so it is read as a label",
+                            STR(m->name)),
+               S("indent it like the route's other keys"));
 }
 
 void warn_of_layout(struct warner *w, const struct route *r, const struct route *next_sibling)
@@ -59,14 +56,12 @@ void warn_of_layout(struct warner *w, const struct route *r, const struct route 
     for (size_t i = 0; i < r->matchers.count; i++)
         warn_if_indented(w, r, &r->matchers.items[i]);
     if (count_matcher_keys(r) && r->matchers.count == 0)
-        warner_add(w,
-                   (struct warning){WARNING_DOUBTFUL_ROUTE, r->node, r,
-                                    S("the matchers are empty, so this route matches every alert"),
-                                    S("add a matcher, or remove the key")});
+        warner_add(w, WARNING_DOUBTFUL_ROUTE, r->node, r,
+                   S("the matchers are empty, so this route matches every alert"),
+                   S("add a matcher, or remove the key"));
     if (r->parent->mute_names.count + r->parent->active_names.count > 0 && !has_intervals(r) &&
         r->receiver->integration_count)
-        warner_add(w, (struct warning){
-                          WARNING_DOUBTFUL_ROUTE, r->node, r,
-                          S("this route notifies at all times: time intervals are not inherited"),
-                          S("repeat those of its parent, or write \"mute_time_intervals: []\"")});
+        warner_add(w, WARNING_DOUBTFUL_ROUTE, r->node, r,
+                   S("this route notifies at all times: time intervals are not inherited"),
+                   S("repeat those of its parent, or write \"mute_time_intervals: []\""));
 }

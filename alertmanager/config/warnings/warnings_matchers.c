@@ -73,10 +73,9 @@ static void warn_if_misspelled(struct warner *w, str name, const struct yaml_nod
     for (size_t i = 0; i < ARRAY_LEN(USUAL) && warner_wants(w, GUESS); i++) {
         if (!str_eq(name, str_c(USUAL[i])) &&
             typo_distance(name, str_c(USUAL[i]), 1) != TYPO_TOO_FAR)
-            warner_add(w, (struct warning){
-                              GUESS, node, r,
-                              arena_printf(&w->mem, "\"%.*s\" is an unusual label name", STR(name)),
-                              arena_printf(&w->mem, "did you mean \"%s\"?", USUAL[i])});
+            warner_add(w, GUESS, node, r,
+                       arena_printf(&w->mem, "\"%.*s\" is an unusual label name", STR(name)),
+                       arena_printf(&w->mem, "did you mean \"%s\"?", USUAL[i]));
     }
 }
 
@@ -95,8 +94,7 @@ void warn_of_matchers(struct warner *w, enum warning_check if_certain, struct te
             struct buf message = {.mem = &w->mem};
             warning_put_matcher(&message, t->matcher);
             buf_printf(&message, " %s", s->effect);
-            warner_add(w,
-                       (struct warning){check, t->owner, r, buf_str(&message), str_c(s->advice)});
+            warner_add(w, check, t->owner, r, buf_str(&message), str_c(s->advice));
             break;
         }
     }
@@ -110,10 +108,10 @@ void warn_of_label_names(struct warner *w, const struct yaml_node *list, const s
             warner_has_shape(
                 w, WARNING_MISTYPED_LABEL, name->text,
                 ".*[,;|=*…‘“].*|\\.\\.|(alertname|instance) .*|.* (alertname|instance)"))
-            warner_add(w, (struct warning){WARNING_MISTYPED_LABEL, name, r,
-                                           S("this is read as the name of one label, and all "
-                                             "alerts without it count as equal"),
-                                           S("list plain names, as in [alertname, cluster]")});
+            warner_add(w, WARNING_MISTYPED_LABEL, name, r,
+                       S("this is read as the name of one label, and all "
+                         "alerts without it count as equal"),
+                       S("list plain names, as in [alertname, cluster]"));
         else
             warn_if_misspelled(w, name->text, name, r);
     }

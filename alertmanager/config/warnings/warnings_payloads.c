@@ -30,13 +30,10 @@ static void warn_of_value(struct warner *w, const struct webhook_conf *conf,
     if (v->kind != YAML_SCALAR || !has_key || !may_become_object(v->text) ||
         is_meant_as_json(str_trim(v->text)))
         return;
-    warner_add(
-        w, (struct warning){
-               .check = WARNING_PARSED_TEXT,
-               .node = v,
-               .message = S("this string is read as YAML after rendering, so a text such as "
-                            "\"db-1: disk is full\" is sent as an object"),
-               .advice = S("if it is meant as text, list its key in the webhook's string_keys")});
+    warner_add(w, WARNING_PARSED_TEXT, v, NULL,
+               S("this string is read as YAML after rendering, so a text such as "
+                 "\"db-1: disk is full\" is sent as an object"),
+               S("if it is meant as text, list its key in the webhook's string_keys"));
 }
 
 void warn_of_payloads(struct warner *w, const struct config_receiver *r)

@@ -15,13 +15,10 @@ static void warn_if_unused(struct warner *w, const struct config_receiver *r)
 {
     if (r->is_routed || r->integration_count == 0 || !warner_wants(w, WARNING_UNUSED_RECEIVER))
         return;
-    warner_add(w, (struct warning){
-                      .check = WARNING_UNUSED_RECEIVER,
-                      .node = r->node,
-                      .message = arena_printf(
-                          &w->mem, "receiver \"%.*s\" is never notified: no route leads to it",
-                          STR(r->name)),
-                      .advice = S("name it in a route or as a fallback, or remove it")});
+    warner_add(w, WARNING_UNUSED_RECEIVER, r->node, NULL,
+               arena_printf(&w->mem, "receiver \"%.*s\" is never notified: no route leads to it",
+                            STR(r->name)),
+               S("name it in a route or as a fallback, or remove it"));
 }
 
 // `[]` is how a generator or a person says "none", so only a key without a value counts.
@@ -44,15 +41,13 @@ static void warn_if_empty(struct warner *w, const struct config_receiver *r)
     if (!r->is_routed || (!key && !is_doubtful) || warner_has_shape(w, check, r->name, DROPS))
         return;
     if (key)
-        warner_add(
-            w, (struct warning){check, key, NULL,
-                                S("this key has no integration under it, so it notifies nobody"),
-                                S("add one; if none is meant, remove the key or write []")});
+        warner_add(w, check, key, NULL,
+                   S("this key has no integration under it, so it notifies nobody"),
+                   S("add one; if none is meant, remove the key or write []"));
     else if (warner_has_shape(w, check, r->name, DELIVERS))
-        warner_add(
-            w, (struct warning){check, r->node, NULL,
-                                S("this receiver has no integrations, so its alerts are dropped"),
-                                S("add one, or give it a name such as \"blackhole\"")});
+        warner_add(w, check, r->node, NULL,
+                   S("this receiver has no integrations, so its alerts are dropped"),
+                   S("add one, or give it a name such as \"blackhole\""));
 }
 
 // A low rate is the service's choice, so only a burst that at least doubles the wait is reported.
@@ -65,9 +60,8 @@ static void warn_of_burst(struct warner *w, const struct config_receiver *r,
         &w->mem,
         "after its burst, this receiver's rate_limit allows only one notification every %lld s",
         (long long)(rate_spacing(rate) / DUR_SECONDS(1)));
-    warner_add(w, (struct warning){
-                      WARNING_DOUBTFUL_RECEIVER, r->node, NULL, message,
-                      S("lower burst; the requests that it leaves are spread over the period")});
+    warner_add(w, WARNING_DOUBTFUL_RECEIVER, r->node, NULL, message,
+               S("lower burst; the requests that it leaves are spread over the period"));
 }
 
 void warn_of_receiver(struct warner *w, const struct config_receiver *r)

@@ -204,8 +204,8 @@ static bool warn_if_shadowed(struct tree *t, const struct earlier_routes *earlie
                       : "and routes before that match all of its alerts first");
     if (cover->mute_names.count + cover->active_names.count > 0)
         buf_put(&message, S(", even while it is muted or inactive"));
-    warner_add(w, (struct warning){WARNING_SHADOWED_ROUTE, r->node, r, buf_str(&message),
-                                   shadow_advice(t, r, cover)});
+    warner_add(w, WARNING_SHADOWED_ROUTE, r->node, r, buf_str(&message),
+               shadow_advice(t, r, cover));
     return true;
 }
 
@@ -265,8 +265,8 @@ static void warn_if_early_escalation(struct tree *t, const struct route *r,
                                "nobody has time to acknowledge before this escalation to \"%.*s\": "
                                "it waits no longer than the first notification",
                                STR(r->receiver->name));
-    warner_add(t->w, (struct warning){WARNING_EARLY_ESCALATION, r->node, r, message,
-                                      S("give it a longer group_wait, such as 15m")});
+    warner_add(t->w, WARNING_EARLY_ESCALATION, r->node, r, message,
+               S("give it a longer group_wait, such as 15m"));
 }
 
 static void warn_if_lone_escalation(struct tree *t, const struct route *r,
@@ -281,9 +281,9 @@ static void warn_if_lone_escalation(struct tree *t, const struct route *r,
                                "nobody is notified before this escalation to \"%.*s\": its alerts "
                                "reach no route that is not an escalation",
                                STR(r->receiver->name));
-    warner_add(t->w, (struct warning){WARNING_LONE_ESCALATION, r->node, r, message,
-                                      S("put a route with the same matchers and \"continue: true\" "
-                                        "before it, for the person on call")});
+    warner_add(t->w, WARNING_LONE_ESCALATION, r->node, r, message,
+               S("put a route with the same matchers and \"continue: true\" "
+                 "before it, for the person on call"));
 }
 
 // ---- escalations that lack a time interval -----------------------------------------------------
@@ -358,14 +358,12 @@ static bool has_intervals(const struct route *r)
 
 static bool may_wake(const struct config_receiver *receiver)
 {
-    static const char *const QUIET[] = {"discord",   "email",      "jira",  "mattermost", "msteams",
-                                        "msteamsv2", "rocketchat", "slack", "webex"};
-    size_t quiet_count = 0;
+    const char *quiet = "discord email jira mattermost msteams msteamsv2 rocketchat slack webex";
     for (size_t i = 0; i < receiver->integration_count; i++) {
-        for (size_t k = 0; k < ARRAY_LEN(QUIET); k++)
-            quiet_count += str_eq(receiver->integrations[i]->ops->name, str_c(QUIET[k]));
+        if (!str_is_one_of(receiver->integrations[i]->ops->name, quiet))
+            return true;
     }
-    return quiet_count < receiver->integration_count;
+    return false;
 }
 
 // A chat stands in for a pager only if it has a schedule, as for office hours. The search is done

@@ -83,10 +83,9 @@ static bool is_bad(struct warner *w, const struct slip *s, const struct yaml_nod
 static void warn_of_masked_secrets(struct warner *w, const struct yaml_node *node)
 {
     if (str_eq(node->text, S(YAML_SECRET_TEXT)))
-        warner_add(w,
-                   (struct warning){CERTAIN, node, NULL,
-                                    S("this is the text that a server prints in place of a secret"),
-                                    S("write the real value")});
+        warner_add(w, CERTAIN, node, NULL,
+                   S("this is the text that a server prints in place of a secret"),
+                   S("write the real value"));
     for (size_t i = 0; node->kind == YAML_MAPPING && i < node->count; i++)
         warn_of_masked_secrets(w, node->members[i].value);
 }
@@ -104,8 +103,7 @@ static void warn_of_integration(struct search *x, str list, const struct yaml_no
         if (!value || value == x->reported[i] || !is_bad(x->w, s, value))
             continue;
         x->reported[i] = value;
-        warner_add(x->w,
-                   (struct warning){s->check, value, NULL, str_c(s->message), str_c(s->advice)});
+        warner_add(x->w, s->check, value, NULL, str_c(s->message), str_c(s->advice));
     }
 }
 

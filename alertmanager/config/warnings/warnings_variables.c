@@ -18,11 +18,6 @@ static bool is_name_char(char c)
     return c == '_' || char_is_alnum(c);
 }
 
-static char char_at(str text, size_t at)
-{
-    return (char)(at < text.n ? text.p[at] : '\0');
-}
-
 static bool is_one_of(char c, const char *set) // NUL is in every set
 {
     return strchr(set, c) != NULL;
@@ -31,14 +26,14 @@ static bool is_one_of(char c, const char *set) // NUL is in every set
 // Reads $NAME, ${NAME} or ${NAME:-default} at `at`. The default is not examined.
 static bool read_dollar(str text, size_t at, struct dollar *ret)
 {
-    *ret = (struct dollar){.has_braces = char_at(text, at + 1) == '{',
+    *ret = (struct dollar){.has_braces = str_at(text, at + 1) == '{',
                            .is_upper_case = true,
-                           .before = char_at(text, at - 1)};
+                           .before = str_at(text, at - 1)};
     size_t begin = at + 1 + ret->has_braces, end = begin;
-    for (; is_name_char(char_at(text, end)); end++)
+    for (; is_name_char(str_at(text, end)); end++)
         ret->is_upper_case &= text.p[end] < 'a';
     ret->name = str_slice(text, begin, end);
-    ret->after = char_at(text, end + ret->has_braces);
+    ret->after = str_at(text, end + ret->has_braces);
     if (ret->name.n == 0 || char_is_digit(ret->name.p[0]) || ret->before == '$' ||
         ret->before == '\\')
         return false;
@@ -68,7 +63,7 @@ static bool find_reference(str text, bool is_secret, struct dollar *ret)
     bool is_in_action = false;
     for (size_t at = 0; at < text.n; at++) {
         char c = text.p[at];
-        if ((c == '{' || c == '}') && char_at(text, at + 1) == c)
+        if ((c == '{' || c == '}') && str_at(text, at + 1) == c)
             is_in_action = c == '{';
         else if (c == '$' && !is_in_action && read_dollar(text, at, ret) &&
                  is_reference(ret, is_secret))
@@ -99,7 +94,7 @@ static void check_scalar(struct warner *w, const struct yaml_node *node, struct 
     str advice = arena_printf(
         &w->mem, "set --config.expand-env and write ${%.*s}, or substitute it before loading",
         STR(is_named ? d.name : S("NAME")));
-    warner_add(w, (struct warning){WARNING_UNEXPANDED_VARIABLE, node, NULL, message, advice});
+    warner_add(w, WARNING_UNEXPANDED_VARIABLE, node, NULL, message, advice);
 }
 
 // `seen` has the scalars that have a reference, because aliases lead to a node more than once.
