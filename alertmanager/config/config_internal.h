@@ -112,7 +112,7 @@ void config_parts_confine(struct config_loader *l);
 yaml_bind_fn bind_matchers;
 void print_matchers(struct yaml_printer *p, const void *from);
 bool is_without_matchers(const void *from);
-bool append_matchers(struct config_loader *l, struct matchers *to, const struct matchers *more);
+void append_matchers(struct config_loader *l, struct matchers *to, const struct matchers *more);
 // Rejects null items in the member `routes` of `node`.
 bool check_route_items(struct yaml_binder *b, const struct yaml_node *node);
 // Checks the routes, and indexes the time intervals by name.

@@ -84,20 +84,25 @@ const struct yaml_struct CONFIG_RECEIVER_YAML =
 
 // ---- the section's checks, and what receivers inherit ------------------------------------------
 
-// each_integration calls `fn` for each integration of a receiver, by kind, until it returns false.
-typedef bool each_fn(void *owner, const struct receiver_kind *kind, size_t idx,
-                     struct integration_conf *conf);
+struct walk { // through the integrations of a receiver, by kind
+    const struct config_receiver *receiver;
+    enum receiver_kind_id id;
+    size_t count; // how many of this kind have been visited, with the current one
+    const struct receiver_kind *kind;
+    struct integration_conf *conf; // NULL if it is null, or has failed to bind
+};
 
-static bool each_integration(const struct config_receiver *r, each_fn *fn, void *owner)
+static bool walk_next(struct walk *w)
 {
-    for (size_t k = 0; k < RECEIVER_KIND_COUNT; k++) {
-        for (size_t i = 0; i < r->lists[k].count; i++) {
-            if (!fn(owner, RECEIVER_KIND_BY_ID[k], i,
-                    YAML_PTR_LIST_AT(&r->lists[k], struct integration_conf, i)))
-                return false;
+    for (; w->id < RECEIVER_KIND_COUNT; w->id++, w->count = 0) {
+        const struct yaml_list *list = &w->receiver->lists[w->id];
+        if (w->count < list->count) {
+            w->kind = RECEIVER_KIND_BY_ID[w->id];
+            w->conf = YAML_PTR_LIST_AT(list, struct integration_conf, w->count++);
+            return true;
         }
     }
-    return true;
+    return false;
 }
 
 struct inheritance {
@@ -137,31 +142,26 @@ static bool inherit(struct inheritance *in, const struct receiver_kind *kind,
     return true;
 }
 
-static enum receiver_kind_id id_of(const struct receiver_kind *kind)
+static const struct yaml_node *integration_node(const struct walk *w)
 {
-    enum receiver_kind_id id = 0;
-    while (RECEIVER_KIND_BY_ID[id] != kind)
-        id++;
-    return id;
-}
-
-static const struct yaml_node *integration_node(const struct config_receiver *r,
-                                                const struct receiver_kind *kind, size_t idx)
-{
-    size_t offset = offsetof(struct config_receiver, lists) + id_of(kind) * sizeof(*r->lists);
+    size_t offset = offsetof(struct config_receiver, lists) + w->id * sizeof(struct yaml_list);
     const struct yaml_field *f = RECEIVER_FIELDS;
     while (f->offset != offset)
         f++;
-    return yaml_get(r->node, str_c(f->name))->items[idx];
+    return yaml_get(w->receiver->node, str_c(f->name))->items[w->count - 1];
 }
 
-static bool check_integration(void *owner, const struct receiver_kind *kind, size_t idx,
-                              struct integration_conf *conf)
+static bool check_integrations(struct yaml_binder *b, const struct config *c,
+                               const struct config_receiver *r)
 {
-    struct inheritance *in = owner;
-    in->b->at = integration_node(in->receiver, kind, idx);
-    bool has_failed = !conf && in->b->at->kind != YAML_NULL;
-    return has_failed || inherit(in, kind, conf) || yaml_recover(in->b);
+    struct inheritance in = {.b = b, .global = c->global, .receiver = r};
+    for (struct walk w = {.receiver = r}; walk_next(&w);) {
+        b->at = integration_node(&w);
+        bool has_failed = !w.conf && b->at->kind != YAML_NULL;
+        if (!has_failed && !inherit(&in, w.kind, w.conf) && !yaml_recover(b))
+            return false;
+    }
+    return true;
 }
 
 static size_t count_integrations(const struct config_receiver *r)
@@ -216,10 +216,9 @@ bool config_receivers_check(struct yaml_binder *b, struct config *c)
         return yaml_fail(b, "too many receivers: the limit is %d", CONFIG_RECEIVERS_MAX);
     for (size_t i = 0; i < c->receiver_list.count; i++) {
         struct config_receiver *r = YAML_LIST_AT(&c->receiver_list, struct config_receiver, i);
-        struct inheritance in = {.b = b, .global = c->global, .receiver = r};
         if (r->node && !add_receiver(b, c, r) && !yaml_recover(b))
             return false;
-        if (!loader_of(b)->is_global_invalid && !each_integration(r, check_integration, &in))
+        if (!loader_of(b)->is_global_invalid && !check_integrations(b, c, r))
             return false;
     }
     for (size_t i = 0; i < c->receiver_list.count; i++) {
@@ -230,36 +229,28 @@ bool config_receivers_check(struct yaml_binder *b, struct config *c)
     return true;
 }
 
-static bool join_dir(void *owner, const struct receiver_kind *kind, UNUSED size_t idx,
-                     struct integration_conf *conf)
+static void join_dir(struct config *c, const struct config_receiver *r)
 {
-    struct config *c = owner;
-    if (conf && conf->written_http && conf->written_http != c->global->http &&
-        !kind->keeps_relative_paths)
-        http_conf_join_dir(conf->written_http, path_dir(c->path), &c->mem);
-    return true;
+    for (struct walk w = {.receiver = r}; walk_next(&w);) {
+        struct http_conf *http = w.conf ? w.conf->written_http : NULL;
+        if (http && http != c->global->http && !w.kind->keeps_relative_paths)
+            http_conf_join_dir(http, path_dir(c->path), &c->mem);
+    }
 }
 
 void config_receivers_join_dir(struct config *c)
 {
     for (size_t i = 0; i < c->receiver_list.count; i++)
-        each_integration(YAML_LIST_AT(&c->receiver_list, struct config_receiver, i), join_dir, c);
+        join_dir(c, YAML_LIST_AT(&c->receiver_list, struct config_receiver, i));
 }
 
 // ---- integrations ------------------------------------------------------------------------------
 
-struct making {
-    struct config *config;
-    const struct httpconf *global_http; // shared by the integrations without their own http_config
-    struct config_receiver *receiver;
-    const struct integration **made;
-};
-
 // Integrations of one receiver that deliver to the same place are distinguished by their order.
-static uint64_t unique_destination(const struct making *m, uint64_t destination)
+static uint64_t unique_destination(const struct config_receiver *r, uint64_t destination)
 {
-    for (size_t i = 0; i < m->receiver->integration_count; i++)
-        destination += m->made[i]->destination == destination;
+    for (size_t i = 0; i < r->integration_count; i++)
+        destination += r->integrations[i]->destination == destination;
     return destination;
 }
 
@@ -269,70 +260,69 @@ static void put_template(void *out, str setting, bool is_path)
         buf_printf(out, "%.*s|", STR(setting));
 }
 
-static bool make(void *owner, const struct receiver_kind *kind, size_t idx,
-                 struct integration_conf *conf)
+static const struct integration *make(struct config *c, const struct walk *w)
 {
-    struct making *m = owner;
-    struct config *c = m->config;
-    conf->http = conf->written_http == c->global->http
-                     ? m->global_http
-                     : config_httpconf(conf->written_http, &c->mem);
-    enum receiver_kind_id id = id_of(kind);
-    uint64_t destination = receiver_destination(id, conf);
+    struct integration_conf *conf = w->conf;
+    uint64_t destination = receiver_destination(w->id, conf);
     struct buf templates = {.mem = &c->mem};
-    receiver_visit_recipient(id, conf, put_template, &templates);
+    receiver_visit_recipient(w->id, conf, put_template, &templates);
     struct integration *made = arena_new(&c->mem, struct integration);
-    *made = (struct integration){.ops = kind->ops,
+    *made = (struct integration){.ops = w->kind->ops,
                                  .context = &c->context,
-                                 .receiver = m->receiver->name,
-                                 .idx = (uint32_t)idx,
-                                 .kind_count = (uint32_t)m->receiver->lists[id].count,
-                                 .destination = unique_destination(m, destination),
-                                 .connection = receiver_connection(id, conf),
+                                 .receiver = w->receiver->name,
+                                 .idx = (uint32_t)w->count - 1,
+                                 .kind_count = (uint32_t)w->receiver->lists[w->id].count,
+                                 .destination = unique_destination(w->receiver, destination),
+                                 .connection = receiver_connection(w->id, conf),
                                  .destination_template = buf_str(&templates),
                                  .send_resolved = conf->send_resolved,
                                  .send_resolved_when_muted = conf->send_resolved_when_muted,
                                  .timeout = conf->timeout,
                                  .conf = conf};
-    m->made[m->receiver->integration_count++] = made;
-    return true;
+    return made;
 }
 
-static void make_all(struct making *m, struct config_receiver *r)
+// The integrations without their own http_config share `global_http`.
+static void make_all(struct config *c, struct config_receiver *r,
+                     const struct httpconf *global_http)
 {
-    m->receiver = r;
-    r->integrations = m->made =
-        arena_array(&m->config->mem, const struct integration *, count_integrations(r));
-    each_integration(r, make, m);
+    const struct integration **made =
+        arena_array(&c->mem, const struct integration *, count_integrations(r));
+    r->integrations = made;
+    for (struct walk w = {.receiver = r}; walk_next(&w); r->integration_count++) {
+        const struct http_conf *http = w.conf->written_http;
+        w.conf->http = http == c->global->http ? global_http : config_httpconf(http, &c->mem);
+        made[r->integration_count] = make(c, &w);
+    }
 }
 
 bool config_receivers_compile(struct config_loader *l, struct err *err)
 {
     struct config *c = l->config;
-    struct making m = {.config = c, .global_http = config_httpconf(c->global->http, &c->mem)};
+    const struct httpconf *global_http = config_httpconf(c->global->http, &c->mem);
     c->receivers = c->receiver_list.items;
     c->receiver_count = c->receiver_list.count;
     for (size_t i = 0; i < c->receiver_count; i++) {
         if (!checkpoint_pass(l->checkpoint, 0, err))
             return false;
-        make_all(&m, &c->receivers[i]);
+        make_all(c, &c->receivers[i], global_http);
     }
     return true;
 }
 
-static bool complete(void *owner, const struct receiver_kind *kind, UNUSED size_t idx,
-                     struct integration_conf *conf)
+static void complete(const struct config_receiver *r, struct arena *mem)
 {
-    if (kind->complete)
-        kind->complete(conf, owner);
-    return true;
+    for (struct walk w = {.receiver = r}; walk_next(&w);) {
+        if (w.kind->complete)
+            w.kind->complete(w.conf, mem);
+    }
 }
 
 void config_receivers_complete(struct config *c, bool are_routed)
 {
     for (size_t i = 0; i < c->receiver_count; i++) {
         if (c->receivers[i].is_routed == are_routed)
-            each_integration(&c->receivers[i], complete, &c->mem);
+            complete(&c->receivers[i], &c->mem);
     }
 }
 
@@ -341,54 +331,48 @@ bool config_receiver_load(struct config_loader *l, const struct yaml_node *node,
 {
     struct config *c = l->config;
     struct yaml_binder b = {.mem = l->mem, .user = l, .files_are_local = true};
-    struct inheritance in = {.b = &b, .global = c->global, .receiver = ret};
     *ret = (struct config_receiver){0};
     if (!yaml_bind(&b, node, &CONFIG_RECEIVER_YAML, ret, err))
         return false;
     // This comes first, because the paths that it inherits are resolved already.
-    each_integration(ret, join_dir, c);
-    if (!each_integration(ret, check_integration, &in))
+    join_dir(c, ret);
+    if (!check_integrations(&b, c, ret))
         return err_set(err, ERR_INVALID, "%.*s", STR(err_str(&b.error)));
     if (!l->global_http)
         l->global_http = config_httpconf(c->global->http, l->mem);
-    make_all(&(struct making){.config = c, .global_http = l->global_http}, ret);
-    return each_integration(ret, complete, l->mem);
+    make_all(c, ret, l->global_http);
+    complete(ret, l->mem);
+    return true;
 }
 
 // ---- config_open --------------------------------------------------------------------------------
 
-struct opening {
-    struct config *config;
-    struct env *env;
-    struct err *err;
-};
-
-static bool open_integration(void *owner, const struct receiver_kind *kind, UNUSED size_t idx,
-                             struct integration_conf *conf)
+// Adds a line to `all` for each integration that fails to open.
+static void open_all(struct config *c, const struct config_receiver *r, struct env *env,
+                     struct err *all)
 {
-    struct opening *o = owner;
-    struct err err = ERR_INIT;
-    if (!kind->open || kind->open(o->env, conf, &o->config->mem, &err))
-        return true;
-    struct err before = *o->err;
-    err_set(o->err, err.code, "%.*s%s%.*s", STR(err_str(&before)), before.n ? "\n" : "",
-            STR(err_str(&err)));
-    return true;
+    for (struct walk w = {.receiver = r}; walk_next(&w);) {
+        struct err err = ERR_INIT;
+        if (!w.kind->open || w.kind->open(env, w.conf, &c->mem, &err))
+            continue;
+        struct err before = *all;
+        err_set(all, err.code, "%.*s%s%.*s", STR(err_str(&before)), before.n ? "\n" : "",
+                STR(err_str(&err)));
+    }
 }
 
 bool config_receiver_open(struct config *c, const struct config_receiver *r, struct env *env,
                           struct err *err)
 {
     err_clear(err);
-    each_integration(r, open_integration, &(struct opening){c, env, err});
+    open_all(c, r, env, err);
     return err->code == ERR_NONE;
 }
 
 bool config_open(struct config *c, struct env *env, struct err *err)
 {
     struct err all = ERR_INIT;
-    struct opening o = {c, env, &all};
     for (size_t i = 0; i < c->receiver_count; i++)
-        each_integration(&c->receivers[i], open_integration, &o);
+        open_all(c, &c->receivers[i], env, &all);
     return all.code == ERR_NONE || err_set(err, all.code, "%.*s", STR(err_str(&all)));
 }

@@ -5,7 +5,7 @@
 
 // ---- matchers ----------------------------------------------------------------------------------
 
-bool append_matchers(struct config_loader *l, struct matchers *to, const struct matchers *more)
+void append_matchers(struct config_loader *l, struct matchers *to, const struct matchers *more)
 {
     struct matcher *items = arena_array(l->mem, struct matcher, to->count + more->count);
     if (to->count)
@@ -13,7 +13,6 @@ bool append_matchers(struct config_loader *l, struct matchers *to, const struct 
     if (more->count)
         memcpy(items + to->count, more->items, more->count * sizeof(*items));
     *to = (struct matchers){items, to->count + more->count};
-    return true;
 }
 
 // Parses a list of strings, each with any number of matchers.
@@ -132,7 +131,8 @@ static bool add_old_form(struct yaml_binder *b, struct matchers *to,
     }
     made.count -= !ok;
     config_own_matchers(l, made);
-    return ok ? append_matchers(l, to, &made) : yaml_fail_err(b, &err);
+    append_matchers(l, to, &made);
+    return ok || yaml_fail_err(b, &err);
 }
 
 // ---- routes ------------------------------------------------------------------------------------

@@ -107,7 +107,8 @@ static bool check_escalation(struct compiler *c, struct route *r)
     return true;
 }
 
-static struct route *route_new(struct compiler *c)
+// Returns a copy of `like` with an index of its own.
+static struct route *route_new(struct compiler *c, const struct route *like)
 {
     if (c->count >= ROUTES_MAX) {
         err_set(c->err, ERR_LIMIT, "too many routes: the limit is %d", ROUTES_MAX);
@@ -116,6 +117,7 @@ static struct route *route_new(struct compiler *c)
     if (!checkpoint_pass(c->names->checkpoint, 0, c->err))
         return NULL;
     struct route *r = arena_new(c->mem, struct route);
+    *r = *like;
     r->index = (uint32_t)c->count++;
     return r;
 }
@@ -125,12 +127,9 @@ static struct route *route_new(struct compiler *c)
 static bool add_fallback(struct compiler *c, struct route *primary)
 {
     const struct fallback_conf *conf = primary->receiver->fallback;
-    struct route *r = conf ? route_new(c) : NULL;
+    struct route *r = conf ? route_new(c, primary) : NULL;
     if (!r)
         return !conf;
-    uint32_t index = r->index;
-    *r = *primary;
-    r->index = index;
     r->receiver = c->names->receiver(c->names->owner, conf->receiver);
     r->primary = primary;
     r->is_escalation = false;
@@ -165,12 +164,10 @@ static bool add_escalation(struct compiler *c, const struct route *parent, size_
                            struct route **ret)
 {
     const struct overlay_entry *e = parent->receiver->escalations.items[place];
-    struct route *r = *ret = route_new(c);
+    struct route *r = *ret = route_new(c, parent);
     if (!r)
         return false;
-    uint32_t index = r->index;
-    *r = *parent;
-    r->index = index;
+
     r->parent = parent;
     r->node = e->node;
     r->child_count = r->written_count = 0;
@@ -187,7 +184,7 @@ static bool compile(struct compiler *c, const struct config_route *written,
                     const struct route *parent, size_t place, struct route **ret)
 {
     c->current = written->node;
-    struct route *r = *ret = route_new(c);
+    struct route *r = *ret = route_new(c, &(struct route){0});
     if (!r)
         return false;
     r->parent = parent;
