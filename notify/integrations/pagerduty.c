@@ -36,7 +36,7 @@ static void put_plain_details(struct notify_attempt *a, struct json_writer *w,
     json_member_str(w, "alerts", text_plain(&a->texts));
     for (size_t i = 0; i < members->count; i++) {
         str name = members->items[i].name;
-        if (str_eq(name, S("alerts")) || str_eq(name, S("firing")) || str_eq(name, S("resolved")))
+        if (str_is_one_of(name, "alerts firing resolved"))
             continue;
         json_put_key(w, name);
         json_put_raw(w, members->items[i].json);

@@ -8,7 +8,7 @@
 #define ADDRESSES_MAX       16             // per name; further ones are not tried
 #define ADDRESS_TIMEOUT_MIN DUR_SECONDS(2) // the minimum per address, as in Go's dialer
 
-static void release(struct connecting *c)
+void connecting_cancel(struct connecting *c)
 {
     env_timer_cancel(c->env, &c->timer);
     env_resolve_cancel(c->env, c->query);
@@ -19,15 +19,10 @@ static void release(struct connecting *c)
     c->addrs = NULL;
 }
 
-void connecting_cancel(struct connecting *c)
-{
-    release(c);
-}
-
 static void end_failed(struct connecting *c)
 {
     struct err why = c->why;
-    release(c);
+    connecting_cancel(c);
     c->on_fail(c->owner, &why);
 }
 
@@ -39,7 +34,7 @@ static void on_open(void *owner)
 {
     struct connecting *c = owner;
     struct stream *stream = take(&c->stream);
-    release(c);
+    connecting_cancel(c);
     c->on_open(c->owner, stream);
 }
 

@@ -117,24 +117,26 @@ struct quoted {
     char held;         // white space that is held back, as it may end the line; 0: none
 };
 
-static void quoted_put_literal(struct quoted *q, char c)
+// Begins a new line, with a soft break, unless so many bytes fit on the current one.
+static void quoted_make_room(struct quoted *q, size_t bytes)
 {
-    if (q->line_bytes == LINE_BYTES_MAX - 1) {
+    if (q->line_bytes + bytes >= LINE_BYTES_MAX) {
         buf_put(q->out, S("=\r\n"));
         q->line_bytes = 0;
     }
+    q->line_bytes += bytes;
+}
+
+static void quoted_put_literal(struct quoted *q, char c)
+{
+    quoted_make_room(q, 1);
     buf_put_c(q->out, c);
-    q->line_bytes++;
 }
 
 static void quoted_put_escape(struct quoted *q, char c)
 {
-    if (LINE_BYTES_MAX - 1 - q->line_bytes < 3) {
-        buf_put(q->out, S("=\r\n"));
-        q->line_bytes = 0;
-    }
+    quoted_make_room(q, 3);
     put_escape(q->out, c);
-    q->line_bytes += 3;
 }
 
 // Writes the held white space literally, once it is known not to end the line.
@@ -147,12 +149,7 @@ static void quoted_release(struct quoted *q)
 
 static void quoted_end_line(struct quoted *q)
 {
-    // White space at the end of a line must be escaped. If the line is already full, a soft line
-    // break comes first.
-    if (q->held && q->line_bytes == LINE_BYTES_MAX - 1) {
-        buf_put(q->out, S("=\r\n"));
-        q->line_bytes = 0;
-    }
+    // White space at the end of a line must be escaped.
     if (q->held)
         quoted_put_escape(q, q->held);
     q->held = 0;

@@ -9,7 +9,7 @@
 // Each event handler calls finish_event() last, and only that frees the client. The other functions
 // therefore never see a freed client.
 
-static void release(struct smtp *c)
+void smtp_cancel(struct smtp *c)
 {
     struct env *env = c->opt.env;
     env_timer_cancel(env, &c->timer);
@@ -19,11 +19,6 @@ static void release(struct smtp *c)
     smtp_reader_done(&c->reader);
     buf_done(&c->extensions);
     mem_free(c);
-}
-
-void smtp_cancel(struct smtp *c)
-{
-    release(c);
 }
 
 static void finish_event(struct smtp *c)
@@ -43,7 +38,7 @@ static void finish_event(struct smtp *c)
                                  c->rcpt > 0 && c->rejected_rcpt_count == c->mail.to_count};
     void (*on_done)(void *, const struct smtp_result *) = c->opt.on_done;
     void *owner = c->opt.owner;
-    release(c);
+    smtp_cancel(c);
     on_done(owner, &result);
 }
 

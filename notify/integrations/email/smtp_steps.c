@@ -146,20 +146,15 @@ static void begin_mail(struct smtp *c)
 // A plain-text secret may be sent only over TLS or to the local host.
 static bool is_safe(const struct smtp *c)
 {
-    str host = c->opt.host;
-    return c->is_encrypted || str_eq(host, S("localhost")) || str_eq(host, S("127.0.0.1")) ||
-           str_eq(host, S("::1"));
+    return c->is_encrypted || str_is_one_of(c->opt.host, "localhost 127.0.0.1 ::1");
 }
 
 static void authenticate(struct smtp *c)
 {
     str mechanisms;
     defer(buf_wipe) struct buf line = {0};
-    if (!offers(c, S("AUTH"), &mechanisms)) {
-        begin_mail(c);
-        return;
-    }
-    if (!smtp_auth_choose(mechanisms, &c->opt.login, &c->auth, &c->err)) {
+    if (offers(c, S("AUTH"), &mechanisms) &&
+        !smtp_auth_choose(mechanisms, &c->opt.login, &c->auth, &c->err)) {
         err_wrap(&c->err, "find auth mechanism");
         smtp_fail_plainly(c, true);
         return;
@@ -218,13 +213,11 @@ static void on_hello_over(struct smtp *c)
     if (!c->opt.requires_tls || c->is_encrypted) {
         authenticate(c);
     } else if (!offers(c, S("STARTTLS"), NULL)) {
-        bool has_colon = str_find(c->opt.host, ':') != STR_NONE;
+        bool is_ipv6 = str_find(c->opt.host, ':') != STR_NONE;
         err_set(&c->err, ERR_INVALID,
-                has_colon ? "'require_tls' is true (default) but \"[%.*s]:%.*s\" does not "
-                            "advertise the STARTTLS extension"
-                          : "'require_tls' is true (default) but \"%.*s:%.*s\" does not "
-                            "advertise the STARTTLS extension",
-                STR(c->opt.host), STR(c->opt.port));
+                "'require_tls' is true (default) but \"%s%.*s%s:%.*s\" does not advertise the "
+                "STARTTLS extension",
+                is_ipv6 ? "[" : "", STR(c->opt.host), is_ipv6 ? "]" : "", STR(c->opt.port));
         smtp_fail_plainly(c, true);
     } else if (!smtp_make_tls(c)) {
         smtp_fail_plainly(c, false);

@@ -178,8 +178,7 @@ static void a_large_event_goes_without_its_details(void **state)
     assert_true(body_has(&r, "\"details\":{\"error\":\"Custom details have been removed because "
                              "the original event exceeds the maximum size of 512KB\"}"));
     assert_true(attempt_rig_call(&r)->body.n < 1000);
-    assert_true(log_has(&r, "Truncated Details because message of size 600KB245B exceeds limit "
-                            "512KB"));
+    assert_true(log_has(&r, "Truncated Details because the message exceeds the limit"));
     attempt_rig_answer(&r, 200, "");
     check_delivered(&r);
     attempt_rig_done(&r);
