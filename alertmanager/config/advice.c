@@ -80,7 +80,7 @@ static const struct {
     {"before start", "split the range in two, or swap its ends"},
     {"end day must be", "split the range in two, or swap its ends"},
     {"parse range", "write one value, or a range as first:last"},
-    {"not a whole number", "write a whole number, or a range as first:last"},
+    {"invalid syntax for a number", "write a whole number, or a range as first:last"},
     {"time zone", "use a name of the IANA database, such as Europe/Berlin"},
     {"location name", "use a name of the IANA database, such as Europe/Berlin"},
     {"unknown TLS version", "use TLS10, TLS11, TLS12 or TLS13"},

@@ -34,17 +34,6 @@ static bool contains(const struct yaml_node *outer, const struct yaml_node *node
            is_before(node->line, node->column, outer->end_line, outer->end_column);
 }
 
-static bool is_routing_section(str key)
-{
-    static const char *const SECTIONS[] = {"route", "routes", "inhibit_rules", "time_intervals",
-                                           "mute_time_intervals"};
-    for (size_t i = 0; i < ARRAY_LEN(SECTIONS); i++) {
-        if (str_eq(key, str_c(SECTIONS[i])))
-            return true;
-    }
-    return false;
-}
-
 // A field with its own printer may hide a part of its value, such as the password in a URL.
 static bool may_be_secret(const struct yaml_field *f)
 {
@@ -52,9 +41,12 @@ static bool may_be_secret(const struct yaml_field *f)
            (f->print && f->print != yaml_print_dur_prometheus && f->print != yaml_print_dur_go);
 }
 
+#define ROUTING_SECTIONS "route routes inhibit_rules time_intervals mute_time_intervals"
+
 static void enter_member(struct descent *d, const struct yaml_member *m)
 {
-    d->is_in_routing = d->is_in_routing || (d->key.n == 0 && is_routing_section(m->key->text));
+    d->is_in_routing =
+        d->is_in_routing || (d->key.n == 0 && str_is_one_of(m->key->text, ROUTING_SECTIONS));
     buf_put(&d->key, d->key.n ? S(".") : S(""));
     buf_put(&d->key, yaml_shown_key(m->key, d->key.mem));
     d->member = m;

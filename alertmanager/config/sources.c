@@ -8,6 +8,7 @@
 #include "base/core/path.h"
 #include "base/env/files.h"
 #include "base/text/yaml/yaml_expand.h"
+#include "notify/text_map.h"
 
 // ---- the files of the patterns -----------------------------------------------------------------
 
@@ -19,11 +20,6 @@ struct includes {
     struct str_list matches; // all files of the latest pattern
 };
 
-static bool is_path(const void *item, const void *key)
-{
-    return str_eq(*(const str *)item, *(const str *)key);
-}
-
 static str without_dot(str path)
 {
     while (str_starts(path, S("./")))
@@ -33,13 +29,10 @@ static str without_dot(str path)
 
 static bool is_new(struct includes *in, str path)
 {
+    size_t count = in->seen.count;
     path = without_dot(path);
-    if (map_find(&in->seen, xxh64(path), is_path, &path))
-        return false;
-    str *kept = arena_new(in->mem, str);
-    *kept = path;
-    map_insert(&in->seen, xxh64(path), kept);
-    return true;
+    text_map_get(&in->seen, xxh64(path), path, SIZE_MAX, sizeof(str), in->mem);
+    return in->seen.count > count;
 }
 
 // Returns the last part of the path, and removes it.
@@ -65,8 +58,7 @@ static bool is_hidden(str path, str pattern)
 
 static bool has_wildcard(str pattern)
 {
-    return str_find(pattern, '*') != STR_NONE || str_find(pattern, '?') != STR_NONE ||
-           str_find(pattern, '[') != STR_NONE;
+    return str_find_any(pattern, 0, "*?[") != STR_NONE;
 }
 
 static bool is_named(const struct includes *in, str path)

@@ -4,6 +4,7 @@
 #include "alertmanager/history/history_summary.h"
 
 #include "notify/notify.h"
+#include "notify/text_map.h"
 
 #define SAME_PAGE_WITHIN DUR_MINUTES(10)
 #define OPEN_PAGES_MAX   20000
@@ -23,26 +24,15 @@ struct page {
 
 // ---- names and buckets -------------------------------------------------------------------------
 
-static bool has_name(const void *item, const void *name)
-{
-    return str_eq(((const struct history_name *)item)->name, *(const str *)name);
-}
-
 // Returns the figures of an alert name or receiver, creating them if necessary. Returns NULL if the
 // name is empty or HISTORY_NAMES_MAX is reached.
 static struct history_name *figures_of(struct history_summary *s, struct map *names, str name)
 {
-    uint64_t hash = hash_seeded(s->seed, name);
-    struct history_name *item = map_find(names, hash, has_name, &name);
-    if (item || name.n == 0)
-        return item;
-    if (names->count == HISTORY_NAMES_MAX) {
-        s->is_truncated = true;
+    if (name.n == 0)
         return NULL;
-    }
-    item = arena_new(&s->mem, struct history_name);
-    item->name = arena_str(&s->mem, name);
-    map_insert(names, hash, item);
+    struct history_name *item = text_map_get(names, hash_seeded(s->seed, name), name,
+                                             HISTORY_NAMES_MAX, sizeof(*item), &s->mem);
+    s->is_truncated |= !item;
     return item;
 }
 

@@ -14,15 +14,9 @@ enum silence_state silence_state(const struct silence *s, time_ns now)
 
 str silence_state_str(enum silence_state state)
 {
-    switch (state) {
-    case SILENCE_ACTIVE:
-        return S("active");
-    case SILENCE_PENDING:
-        return S("pending");
-    case SILENCE_EXPIRED:
-        return S("expired");
-    }
-    return S("");
+    static const char *const NAMES[] = {
+        [SILENCE_ACTIVE] = "active", [SILENCE_PENDING] = "pending", [SILENCE_EXPIRED] = "expired"};
+    return str_c(NAMES[state]);
 }
 
 bool silence_matches(const struct silence *s, const struct labels *l)
@@ -74,19 +68,11 @@ static int listed_cmp(const void *a, const void *b)
     const struct listed *x = a, *y = b;
     int order =
         (x->silence->entry != NULL) - (y->silence->entry != NULL) ?: (int)x->state - (int)y->state;
-    if (order == 0) {
-        switch (x->state) {
-        case SILENCE_ACTIVE:
-            order = time_cmp(x->silence->ends_at, y->silence->ends_at);
-            break;
-        case SILENCE_PENDING:
-            order = time_cmp(x->silence->starts_at, y->silence->starts_at);
-            break;
-        case SILENCE_EXPIRED:
-            order = time_cmp(y->silence->ends_at, x->silence->ends_at);
-            break;
-        }
-    }
+    if (order == 0)
+        order = x->state == SILENCE_ACTIVE ? time_cmp(x->silence->ends_at, y->silence->ends_at)
+                : x->state == SILENCE_PENDING
+                    ? time_cmp(x->silence->starts_at, y->silence->starts_at)
+                    : time_cmp(y->silence->ends_at, x->silence->ends_at);
     return order ? order : (x->at > y->at) - (x->at < y->at);
 }
 

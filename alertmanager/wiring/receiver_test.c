@@ -22,8 +22,7 @@ static struct labels *mark_labels(struct receiver_test *t, const struct alert_dr
 // the alert as a test.
 static bool is_displayed(str annotation)
 {
-    return str_eq(annotation, S("summary")) || str_eq(annotation, S("description")) ||
-           str_eq(annotation, S("message"));
+    return str_is_one_of(annotation, "summary description message");
 }
 
 static struct labels *mark_annotations(struct receiver_test *t, const struct alert_draft *d)
@@ -199,14 +198,6 @@ static void start_trial(struct receiver_trial *trial)
         trial->integration->ops->start(trial->integration, &message, on_attempted, trial);
 }
 
-static size_t count_tests(const struct list *tests)
-{
-    size_t count = 0;
-    list_each (node, tests)
-        count++;
-    return count;
-}
-
 struct receiver_test *receiver_test_new(struct am_runtime *runtime, struct label_store *labels,
                                         const struct receiver_test_order *order,
                                         void (*on_done)(void *owner), void *owner, struct err *err)
@@ -217,7 +208,7 @@ struct receiver_test *receiver_test_new(struct am_runtime *runtime, struct label
         err_set(err, ERR_NOT_FOUND, "there is no receiver \"%.*s\"", STR(order->receiver));
         return NULL;
     }
-    if (count_tests(&runtime->tests) >= RECEIVER_TESTS_MAX) {
+    if (list_length(&runtime->tests) >= RECEIVER_TESTS_MAX) {
         err_set(err, ERR_LIMIT, "%d tests are under way, try again later", RECEIVER_TESTS_MAX);
         return NULL;
     }

@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/map.h"
+#include "notify/text_map.h"
 
 struct compiled {
     str text;
@@ -41,16 +42,11 @@ size_t tplcache_count(const struct tplcache *c)
     return c->texts.count;
 }
 
-static bool has_text(const void *item, const void *key)
-{
-    return str_eq(((const struct compiled *)item)->text, *(const str *)key);
-}
-
 // Returns NULL if the text is new and the cache is full.
 static const struct compiled *find_or_compile(struct tplcache *c, str text)
 {
     uint64_t hash = fnv1a64(FNV1A64_INIT, text); // unseeded: only the operator chooses texts
-    struct compiled *t = map_find(&c->texts, hash, has_text, &text);
+    struct compiled *t = map_find(&c->texts, hash, text_map_eq, &text);
     if (t)
         return t;
     if (c->texts.count >= TPLCACHE_TEXTS_MAX || c->mem.used_bytes + text.n > TPLCACHE_BYTES_MAX)

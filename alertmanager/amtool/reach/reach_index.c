@@ -2,20 +2,16 @@
 // Collects the label names and values that the matchers and the rules have.
 #include "alertmanager/amtool/reach/reach_internal.h"
 #include "base/core/hash.h"
-
-static bool has_text(const void *item, const void *key) // Names and words begin with their text.
-{
-    return str_eq(*(const str *)item, *(const str *)key);
-}
+#include "notify/text_map.h"
 
 struct reach_name *reach_find_name(const struct reach *r, str text)
 {
-    return map_find(&r->names_by_text, xxh64(text), has_text, &text);
+    return map_find(&r->names_by_text, xxh64(text), text_map_eq, &text);
 }
 
 struct reach_word *reach_find_word(const struct reach_name *n, str text)
 {
-    return map_find(&n->words, xxh64(text), has_text, &text);
+    return map_find(&n->words, xxh64(text), text_map_eq, &text);
 }
 
 static struct reach_name *add_name(struct reach *r, str text)
@@ -32,13 +28,8 @@ static struct reach_name *add_name(struct reach *r, str text)
 
 static struct reach_word *add_word(struct reach *r, struct reach_name *name, str text)
 {
-    struct reach_word *word = reach_find_word(name, text);
-    if (!word) {
-        word = arena_new(r->mem, struct reach_word);
-        word->text = text;
-        map_insert(&name->words, xxh64(text), word);
-    }
-    return word;
+    return text_map_get(&name->words, xxh64(text), text, SIZE_MAX, sizeof(struct reach_word),
+                        r->mem);
 }
 
 static struct reach_tests add_tests(struct reach *r, const struct matchers *matchers,

@@ -2,6 +2,7 @@
 #include "alertmanager/api/pages/facets.h"
 
 #include "alertmanager/api/pages/pages.h"
+#include "notify/text_map.h"
 
 struct counted {
     str text;
@@ -21,24 +22,13 @@ void facets_done(struct facets *f)
     arena_done(&f->mem);
 }
 
-static bool has_text(const void *item, const void *key)
-{
-    return str_eq(((const struct counted *)item)->text, *(const str *)key);
-}
-
 // Counts the text in a map whose items begin with a struct counted. Returns the item, or NULL if a
 // limit excludes it.
 static void *count_in(struct facets *f, struct map *m, size_t max, size_t item_bytes, str text)
 {
     if (text.n > FACET_VALUE_BYTES_MAX)
         return NULL;
-    uint64_t hash = hash_seeded(f->seed, text);
-    struct counted *c = map_find(m, hash, has_text, &text);
-    if (!c && m->count < max) {
-        c = arena_alloc(&f->mem, item_bytes);
-        c->text = arena_str(&f->mem, text);
-        map_insert(m, hash, c);
-    }
+    struct counted *c = text_map_get(m, hash_seeded(f->seed, text), text, max, item_bytes, &f->mem);
     if (c)
         c->count++;
     return c;

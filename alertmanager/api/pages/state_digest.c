@@ -2,6 +2,7 @@
 #include "alertmanager/api/pages/state_digest.h"
 
 #include "alertmanager/config/overlay.h"
+#include "notify/text_map.h"
 
 #define SLICE_STEPS_MAX 4096
 
@@ -11,22 +12,10 @@ static void tally_add(struct tally *t, uint64_t hash)
     t->digest += hash;
 }
 
-static bool has_name(const void *item, const void *key)
-{
-    return str_eq(((const struct state_digest_name *)item)->name, *(const str *)key);
-}
-
 static struct state_digest_name *find_or_add(struct state_digest *c, str name)
 {
-    struct map *names = &c->figures.names;
-    uint64_t hash = hash_seeded(c->am->labels.symbols.seed, name);
-    struct state_digest_name *n = map_find(names, hash, has_name, &name);
-    if (n || names->count == STATE_DIGEST_NAMES_MAX)
-        return n;
-    n = arena_new(&c->mem, struct state_digest_name);
-    n->name = arena_str(&c->mem, name);
-    map_insert(names, hash, n);
-    return n;
+    return text_map_get(&c->figures.names, hash_seeded(c->am->labels.symbols.seed, name), name,
+                        STATE_DIGEST_NAMES_MAX, sizeof(struct state_digest_name), &c->mem);
 }
 
 // Returns false after the last alert.

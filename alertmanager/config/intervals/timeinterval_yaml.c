@@ -6,6 +6,7 @@
 #include "base/service/zoneinfo.h"
 #include "base/text/unicode.h"
 #include "base/text/yaml/yaml_print.h"
+#include "notify/text_map.h"
 
 static const str WEEKDAYS[] = {S_INIT("sunday"),    S_INIT("monday"),   S_INIT("tuesday"),
                                S_INIT("wednesday"), S_INIT("thursday"), S_INIT("friday"),
@@ -34,7 +35,8 @@ static bool find_name(const str *names, size_t count, str text, int64_t *ret)
 
 static bool read_number(struct yaml_binder *b, str text, int64_t *ret)
 {
-    return str_to_i64(text, ret) || yaml_fail(b, "\"%.*s\" is not a whole number", STR(text));
+    return str_to_i64(text, ret) ||
+           yaml_fail(b, "\"%.*s\": invalid syntax for a number", STR(text));
 }
 
 static bool read_weekday(struct yaml_binder *b, str text, int64_t *ret)
@@ -231,11 +233,6 @@ struct zone_file {
     const struct tzone *rules;
 };
 
-static bool is_zone(const void *item, const void *key)
-{
-    return str_eq(((const struct zone_file *)item)->name, *(const str *)key);
-}
-
 void interval_loader_done(struct interval_loader *l)
 {
     map_done(&l->zones);
@@ -244,21 +241,14 @@ void interval_loader_done(struct interval_loader *l)
 static const struct tzone *load_zone(struct yaml_binder *b, str name)
 {
     struct interval_loader *l = b->user;
-    uint64_t hash = fnv1a64(FNV1A64_INIT, name);
-    struct zone_file *known = map_find(&l->zones, hash, is_zone, &name);
-    if (known)
-        return known->rules;
-
+    struct zone_file *file =
+        text_map_get(&l->zones, xxh64(name), name, SIZE_MAX, sizeof(*file), b->mem);
     struct err err = ERR_INIT;
-    const struct tzone *rules = zoneinfo_load(l->env, name, b->mem, &err);
-    if (!rules) {
+    if (!file->rules)
+        file->rules = zoneinfo_load(l->env, name, b->mem, &err);
+    if (!file->rules)
         yaml_fail_err(b, &err);
-        return NULL;
-    }
-    known = arena_new(b->mem, struct zone_file);
-    *known = (struct zone_file){arena_str(b->mem, name), rules};
-    map_insert(&l->zones, hash, known);
-    return rules;
+    return file->rules;
 }
 
 bool bind_location(struct yaml_binder *b, const struct yaml_node *node, void *to)
