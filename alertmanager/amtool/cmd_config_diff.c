@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // amtool config diff: routes a server's alerts with the old and with a new configuration.
-#include "alertmanager/amtool/args.h"
 #include "alertmanager/amtool/client.h"
 #include "alertmanager/amtool/load.h"
 #include "alertmanager/amtool/output.h"

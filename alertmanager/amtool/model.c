@@ -2,7 +2,6 @@
 #include "alertmanager/amtool/model.h"
 
 #include "alertmanager/api/schema.h"
-#include "base/core/alloc.h"
 #include "base/model/labels.h"
 #include "notify/json_members.h"
 

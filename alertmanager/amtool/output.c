@@ -6,7 +6,6 @@
 #include "alertmanager/amtool/table.h"
 #include "alertmanager/config/overlay_silence.h"
 #include "base/core/hostport.h"
-#include "base/env/env.h"
 #include "base/model/matcher.h"
 #include "base/model/severity.h"
 

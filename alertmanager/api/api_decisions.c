@@ -5,7 +5,6 @@
 // a label that is not among a group's labels is therefore ignored.
 #include "alertmanager/api/api.h"
 #include "alertmanager/api/pages/pages.h"
-#include "base/core/alloc.h"
 
 // ---- explanations for users ---------------------------------------------------------------------
 

@@ -3,7 +3,6 @@
 
 #include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/intervals/written_date.h"
-#include "alertmanager/config/receivers/kinds.h"
 #include "base/core/hash.h"
 
 #define YEAR        DUR_DAYS(366)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/states/alert.h"
 
-#include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/core/utf8.h"
 #include "base/text/unicode.h"

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Queries on the silence store.
 #include "alertmanager/states/silence_internal.h"
-#include "base/core/alloc.h"
 
 const struct silence *silences_find(struct silences *s, str id)
 {

@@ -3,7 +3,6 @@
 
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/core/alloc.h"
-#include "base/core/utf8.h"
 #include "base/env/dns.h"
 #include "base/env/files.h"
 #include "base/model/httpconf.h"

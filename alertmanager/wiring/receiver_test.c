@@ -2,7 +2,6 @@
 #include "alertmanager/wiring/receiver_test.h"
 
 #include "base/core/alloc.h"
-#include "base/text/encode.h"
 
 #define TEST_LABEL      "test"
 #define TEST_LABEL_TEXT "test message"

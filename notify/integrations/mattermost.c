@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/mattermost.h"
 
-#include "base/core/utf8.h"
 #include "notify/integrations/common/chat.h"
 #include "notify/json_members.h"
 #include "notify/templates/fit.h"
-#include "notify/truncate.h"
 
 #define TEXT_RUNES_MAX 16383
 

@@ -6,7 +6,6 @@
 #include "notify/integrations/common/endpoint.h"
 #include "notify/json_members.h"
 #include "notify/templates/fit.h"
-#include "notify/truncate.h"
 
 #define MESSAGE_RUNES_MAX     130
 #define DESCRIPTION_RUNES_MAX 15000

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/victorops.h"
 
-#include "base/core/utf8.h"
 #include "notify/integrations/common/attempt.h"
 #include "notify/integrations/common/endpoint.h"
 #include "notify/json_members.h"
 #include "notify/templates/fit.h"
-#include "notify/truncate.h"
 
 #define STATE_MESSAGE_RUNES_MAX 20480
 

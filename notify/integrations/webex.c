@@ -3,7 +3,6 @@
 
 #include "notify/integrations/common/attempt.h"
 #include "notify/templates/fit.h"
-#include "notify/truncate.h"
 
 #define MESSAGE_BYTES_MAX 7439 // Webex's limit
 

@@ -7,7 +7,6 @@
 #include "notify/integrations/common/endpoint.h"
 #include "notify/integrations/common/response.h"
 #include "notify/templates/fit.h"
-#include "notify/truncate.h"
 
 #define TOKEN_AGE_MAX     DUR_HOURS(2)
 #define MESSAGE_BYTES_MAX 2048

@@ -2,7 +2,6 @@
 #include "notify/templates/texts.h"
 
 #include "base/metrics/metrics.h"
-#include "base/text/encode.h"
 #include "base/text/web/url.h"
 #include "notify/truncate.h"
 

@@ -19,7 +19,6 @@
 //   id         selects the alerts that have this acknowledgement
 //   ackDigest  is the card's; if an acknowledgement has changed since, the request is rejected
 #include "alertmanager/api/pages/alerts_view.h"
-#include "base/core/alloc.h"
 
 #define BODY_BYTES_MAX ((size_t)32 << 10)
 

@@ -6,7 +6,6 @@
 // A given template could call any template of the configuration, so it needs
 // --web.enable-receiver-tests.
 #include "alertmanager/api/pages/pages.h"
-#include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/text/yaml/yaml_print.h"
 #include "notify/templates/notify_data.h"

@@ -4,7 +4,6 @@
 #include "alertmanager/config/tables.h"
 #include "base/core/hash.h"
 #include "base/service/zoneinfo.h"
-#include "base/text/unicode.h"
 #include "base/text/yaml/yaml_print.h"
 #include "notify/text_map.h"
 

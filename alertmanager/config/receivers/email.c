@@ -4,7 +4,6 @@
 #include "alertmanager/config/config_httpconf.h"
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/core/hash.h"
-#include "base/model/tlsconf.h"
 
 const str EMAIL_USUAL_SUBJECT = S_INIT("{{ template \"email.default.subject\" . }}");
 

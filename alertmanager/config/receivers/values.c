@@ -2,7 +2,6 @@
 // Value types that several kinds of receivers share.
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/text/gotpl/gotpl.h"
-#include "base/text/unicode.h"
 
 bool inherit_secret(str *to, str *to_file, str global, str global_file)
 {

@@ -5,7 +5,6 @@
 #include "base/core/hash.h"
 #include "base/env/files.h"
 #include "base/env/http_client.h"
-#include "base/model/httpconf.h"
 #include "base/text/codec/digest.h"
 #include "base/text/encode.h"
 #include "base/text/go/gotime.h"
