@@ -134,11 +134,6 @@ static bool parse_port(str text, uint16_t *ret, struct err *err)
 
 void connecting_start(struct connecting *c, str host, str port)
 {
-    c->query = NULL;
-    c->addrs = NULL;
-    c->stream = NULL;
-    c->addr_count = c->next = 0;
-    err_clear(&c->why);
     timer_init(&c->timer, on_timer, c);
     if (!parse_port(port, &c->port, &c->why)) {
         env_timer_after(c->env, &c->timer, 0);

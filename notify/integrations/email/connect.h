@@ -19,7 +19,7 @@ struct connecting {
     void (*on_fail)(void *owner, const struct err *why);
     void *owner;
 
-    // Private to connect.c.
+    // Private to connect.c, and zeroed at the start.
     struct dns_query *query;
     struct addr *addrs;
     size_t addr_count, next;

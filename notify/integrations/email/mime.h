@@ -3,7 +3,6 @@
 // §6.7) and multipart bodies (RFC 2046 §5.1). The output is the same as that of Go's mime packages.
 #pragma once
 #include "base/core/buf.h"
-#include "base/core/err.h"
 
 struct env;
 

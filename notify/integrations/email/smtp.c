@@ -26,16 +26,10 @@ static void finish_event(struct smtp *c)
     if (c->state != SMTP_OVER)
         return;
     struct err err = c->err, rejection = c->rejection;
-    struct smtp_result result = {c->is_delivered,
-                                 c->may_retry,
-                                 &err,
-                                 c->has_no_response,
-                                 &rejection,
-                                 c->is_login_rejected,
-                                 c->is_sender_deferred,
-                                 c->is_message_rejected,
-                                 c->is_message_too_large,
-                                 c->rcpt > 0 && c->rejected_rcpt_count == c->mail.to_count};
+    struct smtp_result result = c->result;
+    result.err = &err;
+    result.rejection = &rejection;
+    result.has_no_recipient = c->rcpt > 0 && c->rejected_rcpt_count == c->mail.to_count;
     void (*on_done)(void *, const struct smtp_result *) = c->opt.on_done;
     void *owner = c->opt.owner;
     smtp_cancel(c);
@@ -54,39 +48,28 @@ static void say_quit(struct smtp *c)
 void smtp_fail_plainly(struct smtp *c, bool may_retry)
 {
     say_quit(c);
-    c->may_retry = may_retry;
+    c->result.may_retry = may_retry;
     c->state = SMTP_OVER;
 }
 
 // Returns upstream's name for the step that failed.
 static const char *step_name(const struct smtp *c)
 {
-    switch (c->state) {
-    case SMTP_CONNECTING:
-        return c->opt.is_implicit_tls ? "establish TLS connection to server"
-                                      : "establish connection to server";
-    case SMTP_GREETING:
-        return "create SMTP client";
-    case SMTP_EHLO:
-    case SMTP_HELO:
-        return "send EHLO command";
-    case SMTP_STARTTLS:
-    case SMTP_HANDSHAKE:
-    case SMTP_EHLO_IN_TLS:
-        return "send STARTTLS command";
-    case SMTP_AUTH:
-        return "auth";
-    case SMTP_MAIL:
-        return "send MAIL command";
-    case SMTP_RCPT:
-        return "send RCPT command";
-    case SMTP_DATA:
-        return "send DATA command";
-    case SMTP_BODY:
-    case SMTP_OVER:
-        break;
-    }
-    return "delivery failure";
+    static const char *const NAMES[SMTP_OVER + 1] = {
+        [SMTP_CONNECTING] = "establish connection to server",
+        [SMTP_GREETING] = "create SMTP client",
+        [SMTP_EHLO] = "send EHLO command",
+        [SMTP_HELO] = "send EHLO command",
+        [SMTP_STARTTLS] = "send STARTTLS command",
+        [SMTP_HANDSHAKE] = "send STARTTLS command",
+        [SMTP_EHLO_IN_TLS] = "send STARTTLS command",
+        [SMTP_MAIL] = "send MAIL command",
+        [SMTP_RCPT] = "send RCPT command",
+        [SMTP_DATA] = "send DATA command",
+    };
+    if (c->state == SMTP_CONNECTING && c->opt.is_implicit_tls)
+        return "establish TLS connection to server";
+    return NAMES[c->state] ?: "delivery failure";
 }
 
 void smtp_fail(struct smtp *c)
@@ -95,14 +78,14 @@ void smtp_fail(struct smtp *c)
         err_wrap(&c->err, "%s auth", smtp_auth_name(c->auth.mechanism));
     else
         err_wrap(&c->err, "%s", step_name(c));
-    c->has_no_response = c->state == SMTP_BODY;
+    c->result.has_no_response = c->state == SMTP_BODY;
     smtp_fail_plainly(c, true);
 }
 
 void smtp_succeed(struct smtp *c)
 {
     say_quit(c);
-    c->is_delivered = true;
+    c->result.is_delivered = true;
     c->state = SMTP_OVER;
 }
 
@@ -202,10 +185,8 @@ struct smtp *smtp_start(const struct smtp_options *opt)
 {
     struct smtp *c = mem_new(struct smtp);
     c->opt = *opt;
-    err_clear(&c->err);
-    err_clear(&c->rejection);
     timer_init(&c->timer, on_timer, c);
-    c->connecting = (struct connecting){.env = opt->env};
+    c->connecting.env = opt->env;
     timer_init(&c->connecting.timer, NULL, NULL);
     if (opt->is_implicit_tls && !smtp_make_tls(c)) {
         smtp_fail_plainly(c, false);

@@ -2,7 +2,6 @@
 // smtp_internal.h: the state of an SMTP client, shared by smtp.c (lifecycle and I/O events) and
 // smtp_steps.c (the dialogue).
 #pragma once
-#include "base/env/env.h"
 #include "notify/integrations/email/connect.h"
 #include "notify/integrations/email/smtp.h"
 #include "notify/integrations/email/smtp_reply.h"
@@ -41,8 +40,7 @@ struct smtp {
     struct err rejection; // the latest rejection or deferral of a recipient
     struct timer timer;
 
-    bool is_delivered, may_retry, has_no_response, is_login_rejected, is_sender_deferred;
-    bool is_message_rejected, is_message_too_large;
+    struct smtp_result result;
     struct err err;
 };
 

@@ -9,10 +9,11 @@
 static void fail_with_reply(struct smtp *c, const struct smtp_reply *reply)
 {
     smtp_reply_error(reply, &c->err);
-    c->is_message_rejected = c->state == SMTP_BODY && reply->code / 100 == 5;
-    c->is_message_too_large = c->is_message_rejected && str_starts(reply->text, S("5.3.4"));
+    c->result.is_message_rejected = c->state == SMTP_BODY && reply->code / 100 == 5;
+    c->result.is_message_too_large =
+        c->result.is_message_rejected && str_starts(reply->text, S("5.3.4"));
     smtp_fail(c);
-    c->has_no_response = false;
+    c->result.has_no_response = false;
 }
 
 // ---- commands -----------------------------------------------------------------------------------
@@ -184,7 +185,7 @@ static void on_auth_reply(struct smtp *c, const struct smtp_reply *reply)
         begin_mail(c);
     } else if (reply->code != 334) {
         smtp_reply_error(reply, &c->err);
-        c->is_login_rejected = reply->code / 100 == 5;
+        c->result.is_login_rejected = reply->code / 100 == 5;
         auth_failed(c);
     } else if (c->auth_rounds++ >= AUTH_ROUNDS_MAX) {
         err_set(&c->err, ERR_LIMIT, "more than %d challenges", AUTH_ROUNDS_MAX);
@@ -229,7 +230,8 @@ static void on_hello_over(struct smtp *c)
 static void on_hello_reply(struct smtp *c, const struct smtp_reply *reply)
 {
     if (reply->code == 250) {
-        if (c->state == SMTP_EHLO)
+        buf_clear(&c->extensions); // in TLS, an earlier clear-text reply may have been forged
+        if (c->state != SMTP_HELO)
             buf_put(&c->extensions, reply->text);
         on_hello_over(c);
     } else if (c->state == SMTP_EHLO) {
@@ -249,42 +251,19 @@ static void start_tls(struct smtp *c, str *data)
         env_stream_starttls(c->opt.env, c->stream, c->tls);
 }
 
-static void on_hello_in_tls(struct smtp *c, const struct smtp_reply *reply)
-{
-    if (reply->code != 250) {
-        fail_with_reply(c, reply);
-        return;
-    }
-    buf_clear(&c->extensions); // the clear-text EHLO reply may have been forged
-    buf_put(&c->extensions, reply->text);
-    authenticate(c);
-}
-
 // ---- replies ------------------------------------------------------------------------------------
 
 static bool is_wanted(const struct smtp *c, unsigned code)
 {
-    switch (c->state) {
-    case SMTP_GREETING:
-    case SMTP_STARTTLS:
-        return code == 220;
-    case SMTP_MAIL:
-    case SMTP_BODY:
-        return code == 250;
-    case SMTP_RCPT:
+    // The other states check the code themselves.
+    static const unsigned WANTED[SMTP_OVER + 1] = {[SMTP_GREETING] = 220,
+                                                   [SMTP_STARTTLS] = 220,
+                                                   [SMTP_MAIL] = 250,
+                                                   [SMTP_DATA] = 354,
+                                                   [SMTP_BODY] = 250};
+    if (c->state == SMTP_RCPT)
         return code / 10 == 25;
-    case SMTP_DATA:
-        return code == 354;
-    case SMTP_CONNECTING:
-    case SMTP_EHLO:
-    case SMTP_HELO:
-    case SMTP_HANDSHAKE:
-    case SMTP_EHLO_IN_TLS:
-    case SMTP_AUTH:
-    case SMTP_OVER:
-        break;
-    }
-    return true; // these states check the code themselves
+    return WANTED[c->state] == 0 || WANTED[c->state] == code;
 }
 
 // Records a reply that rejects or defers one recipient, and returns true if another may still get
@@ -316,7 +295,7 @@ static bool defers_sender(const struct smtp *c, unsigned code)
 
 void smtp_on_reply(struct smtp *c, const struct smtp_reply *reply, str *data)
 {
-    c->is_sender_deferred = defers_sender(c, reply->code);
+    c->result.is_sender_deferred = defers_sender(c, reply->code);
     if (!is_wanted(c, reply->code) && !is_passed_over(c, reply)) {
         fail_with_reply(c, reply);
         return;
@@ -327,13 +306,11 @@ void smtp_on_reply(struct smtp *c, const struct smtp_reply *reply, str *data)
         return;
     case SMTP_EHLO:
     case SMTP_HELO:
+    case SMTP_EHLO_IN_TLS:
         on_hello_reply(c, reply);
         return;
     case SMTP_STARTTLS:
         start_tls(c, data);
-        return;
-    case SMTP_EHLO_IN_TLS:
-        on_hello_in_tls(c, reply);
         return;
     case SMTP_AUTH:
         on_auth_reply(c, reply);
