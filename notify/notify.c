@@ -9,21 +9,15 @@
 
 str notify_reason_str(enum notify_reason reason)
 {
-    switch (reason) {
-    case NOTIFY_NONE:
-        return S("none");
-    case NOTIFY_FIRST:
-        return S("first notification");
-    case NOTIFY_NEW_ALERTS:
-        return S("new alerts added");
-    case NOTIFY_SOME_RESOLVED:
-        return S("some alerts resolved");
-    case NOTIFY_ALL_RESOLVED:
-        return S("all alerts resolved");
-    case NOTIFY_REPEAT:
-        return S("repeat interval elapsed");
-    }
-    return S("unknown");
+    static const char *const NAMES[] = {
+        [NOTIFY_NONE] = "none",
+        [NOTIFY_FIRST] = "first notification",
+        [NOTIFY_NEW_ALERTS] = "new alerts added",
+        [NOTIFY_SOME_RESOLVED] = "some alerts resolved",
+        [NOTIFY_ALL_RESOLVED] = "all alerts resolved",
+        [NOTIFY_REPEAT] = "repeat interval elapsed",
+    };
+    return reason < ARRAY_LEN(NAMES) ? str_c(NAMES[reason]) : S("unknown");
 }
 
 str notify_failure_str(enum notify_failure f)

@@ -3,7 +3,6 @@
 #pragma once
 #include "base/model/annotations.h"
 #include "base/model/place.h"
-#include "base/model/severity.h"
 #include "notify/notify.h"
 #include "notify/templates/brief.h"
 #include "notify/templates/markup.h"

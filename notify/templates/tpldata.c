@@ -4,8 +4,10 @@
 #include "notify/templates/ack_link.h"
 #include "notify/templates/tplbrief.h"
 
-#define NAME(text) .name = {text, sizeof(text) - 1}
-#define JSON(text) .json = {text, sizeof(text) - 1}
+#define NAME(text)   .name = {text, sizeof(text) - 1}
+#define JSON(text)   .json = {text, sizeof(text) - 1}
+#define FIELDS(all)  .fields = (all), .field_count = ARRAY_LEN(all)
+#define METHODS(all) .methods = (all), .method_count = ARRAY_LEN(all)
 
 // ---- plain structs ----------------------------------------------------------------------------
 
@@ -35,18 +37,6 @@ str tplkv_get(const struct tplkv *kv, str name)
 {
     const struct label *l = kv_find(kv, name);
     return l ? l->value : S("");
-}
-
-void tplkv_sorted_pairs(const struct tplkv *kv, struct label *ret)
-{
-    const struct label *first = kv_find(kv, S("alertname"));
-    size_t n = 0;
-    if (first)
-        ret[n++] = *first;
-    for (size_t i = 0; i < kv->count; i++) {
-        if (&kv->items[i] != first)
-            ret[n++] = kv->items[i];
-    }
 }
 
 str tpldata_quote_receiver(str name, struct arena *mem)
@@ -133,15 +123,16 @@ void tpldata_put_ack_url(const struct tpldata *d, struct buf *out)
 
 // ---- Pair, Pairs, Strings ---------------------------------------------------------------------
 
-static void pair_get_name(const void *obj, struct tpl_value *ret)
-{
-    *ret = tpl_str(((const struct label *)obj)->name);
-}
+// Defines the function that gets a field. The expression reads the struct as `x`.
+#define GETTER(owner, fn, expression)                                                              \
+    static void fn(const void *obj, struct tpl_value *ret)                                         \
+    {                                                                                              \
+        const struct owner *x = obj;                                                               \
+        *ret = (expression);                                                                       \
+    }
 
-static void pair_get_value(const void *obj, struct tpl_value *ret)
-{
-    *ret = tpl_str(((const struct label *)obj)->value);
-}
+GETTER(label, pair_get_name, tpl_str(x->name))
+GETTER(label, pair_get_value, tpl_str(x->value))
 
 static const struct tpl_field PAIR_FIELDS[] = {
     {NAME("Name"), .type = &TPL_STRING, .get = pair_get_name},
@@ -152,8 +143,7 @@ static const struct tpl_type PAIR = {
     NAME("template.Pair"),
     .kind = TPL_KIND_STRUCT,
     .is_named = true,
-    .fields = PAIR_FIELDS,
-    .field_count = ARRAY_LEN(PAIR_FIELDS),
+    FIELDS(PAIR_FIELDS),
 };
 
 static void pairs_at(const struct tpl_value *v, size_t i, struct tpl_value *ret)
@@ -205,13 +195,8 @@ static const struct tpl_func STRINGS_METHODS[] = {
 };
 
 static const struct tpl_type STRINGS = {
-    NAME("template.Strings"),
-    .kind = TPL_KIND_LIST,
-    .is_named = true,
-    .elem = &TPL_STRING,
-    .at = strings_at,
-    .methods = STRINGS_METHODS,
-    .method_count = ARRAY_LEN(STRINGS_METHODS),
+    NAME("template.Strings"), .kind = TPL_KIND_LIST, .is_named = true,
+    .elem = &TPL_STRING,      .at = strings_at,      METHODS(STRINGS_METHODS),
 };
 
 static struct tpl_value names_or_values(struct arena *mem, const struct label *pairs, size_t count,
@@ -242,14 +227,8 @@ static const struct tpl_func PAIRS_METHODS[] = {
 };
 
 static const struct tpl_type PAIRS = {
-    NAME("template.Pairs"),
-    .kind = TPL_KIND_LIST,
-    .is_named = true,
-    .elem = &PAIR,
-    .at = pairs_at,
-    .methods = PAIRS_METHODS,
-    .method_count = ARRAY_LEN(PAIRS_METHODS),
-    .put_text = pairs_put_text,
+    NAME("template.Pairs"), .kind = TPL_KIND_LIST,  .is_named = true,           .elem = &PAIR,
+    .at = pairs_at,         METHODS(PAIRS_METHODS), .put_text = pairs_put_text,
 };
 
 // ---- KV ---------------------------------------------------------------------------------------
@@ -274,29 +253,38 @@ static bool kv_lookup(const struct tpl_value *v, str key, struct tpl_value *ret)
     return l != NULL;
 }
 
-static struct label *sorted_pairs(const struct tpl_call *call)
+// Returns the pairs sorted by name, but with "alertname" first.
+static struct label *sorted_pairs(const struct tpl_value *v, struct arena *mem)
 {
-    struct tplkv kv = kv_of(call->self);
-    struct label *pairs = arena_array(call->mem, struct label, kv.count);
-    tplkv_sorted_pairs(&kv, pairs);
+    struct tplkv kv = kv_of(v);
+    struct label *pairs = arena_array(mem, struct label, kv.count);
+    const struct label *first = kv_find(&kv, S("alertname"));
+    size_t n = 0;
+    if (first)
+        pairs[n++] = *first;
+    for (size_t i = 0; i < kv.count; i++) {
+        if (&kv.items[i] != first)
+            pairs[n++] = kv.items[i];
+    }
     return pairs;
 }
 
 static bool kv_sorted_pairs(TPL_ARGS)
 {
-    *ret = tpl_list(&PAIRS, sorted_pairs(call), call->self->count);
+    *ret = tpl_list(&PAIRS, sorted_pairs(call->self, call->mem), call->self->count);
     return true;
 }
 
 static bool kv_names(TPL_ARGS)
 {
-    *ret = names_or_values(call->mem, sorted_pairs(call), call->self->count, true);
+    *ret = names_or_values(call->mem, sorted_pairs(call->self, call->mem), call->self->count, true);
     return true;
 }
 
 static bool kv_values(TPL_ARGS)
 {
-    *ret = names_or_values(call->mem, sorted_pairs(call), call->self->count, false);
+    *ret =
+        names_or_values(call->mem, sorted_pairs(call->self, call->mem), call->self->count, false);
     return true;
 }
 
@@ -321,12 +309,8 @@ static bool kv_remove(TPL_ARGS)
 
 static void kv_put_text(const struct tpl_value *v, struct buf *out)
 {
-    struct tplkv kv = kv_of(v);
-    struct arena mem = {0};
-    struct label *pairs = arena_array(&mem, struct label, kv.count);
-    tplkv_sorted_pairs(&kv, pairs);
-    put_pairs(out, pairs, kv.count);
-    arena_done(&mem);
+    defer(arena_done) struct arena mem = {0};
+    put_pairs(out, sorted_pairs(v, &mem), v->count);
 }
 
 static const struct tpl_func KV_METHODS[] = {
@@ -338,10 +322,9 @@ static const struct tpl_func KV_METHODS[] = {
 };
 
 const struct tpl_type TPL_KV = {
-    NAME("template.KV"),     .kind = TPL_KIND_MAP,  .is_named = true,
-    .key = &TPL_STRING,      .elem = &TPL_STRING,   .pair_at = kv_pair_at,
-    .find = kv_lookup,       .methods = KV_METHODS, .method_count = ARRAY_LEN(KV_METHODS),
-    .put_text = kv_put_text,
+    NAME("template.KV"), .kind = TPL_KIND_MAP, .is_named = true,
+    .key = &TPL_STRING,  .elem = &TPL_STRING,  .pair_at = kv_pair_at,
+    .find = kv_lookup,   METHODS(KV_METHODS),  .put_text = kv_put_text,
 };
 
 struct tpl_value tplkv_value(const struct tplkv *kv)
@@ -353,20 +336,13 @@ struct tpl_value tplkv_value(const struct tplkv *kv)
 
 // ---- Alert, Alerts ----------------------------------------------------------------------------
 
-#define ALERT_FIELD(fn, expression)                                                                \
-    static void fn(const void *obj, struct tpl_value *ret)                                         \
-    {                                                                                              \
-        const struct tpldata_alert *a = obj;                                                       \
-        *ret = (expression);                                                                       \
-    }
-
-ALERT_FIELD(alert_status, tpl_str(a->status))
-ALERT_FIELD(alert_labels, tplkv_value(&a->labels))
-ALERT_FIELD(alert_annotations, tplkv_value(&a->annotations))
-ALERT_FIELD(alert_starts_at, tpl_time(&a->starts_at))
-ALERT_FIELD(alert_ends_at, tpl_time(&a->ends_at))
-ALERT_FIELD(alert_generator_url, tpl_str(a->generator_url))
-ALERT_FIELD(alert_fingerprint, tpl_str(a->fingerprint))
+GETTER(tpldata_alert, alert_status, tpl_str(x->status))
+GETTER(tpldata_alert, alert_labels, tplkv_value(&x->labels))
+GETTER(tpldata_alert, alert_annotations, tplkv_value(&x->annotations))
+GETTER(tpldata_alert, alert_starts_at, tpl_time(&x->starts_at))
+GETTER(tpldata_alert, alert_ends_at, tpl_time(&x->ends_at))
+GETTER(tpldata_alert, alert_generator_url, tpl_str(x->generator_url))
+GETTER(tpldata_alert, alert_fingerprint, tpl_str(x->fingerprint))
 
 static const struct tpl_field ALERT_FIELDS[] = {
     {NAME("Status"), JSON("status"), &TPL_STRING, .get = alert_status},
@@ -400,13 +376,8 @@ static const struct tpl_func ALERT_METHODS[] = {
 };
 
 static const struct tpl_type ALERT = {
-    NAME("template.Alert"),
-    .kind = TPL_KIND_STRUCT,
-    .is_named = true,
-    .fields = ALERT_FIELDS,
-    .field_count = ARRAY_LEN(ALERT_FIELDS),
-    .methods = ALERT_METHODS,
-    .method_count = ARRAY_LEN(ALERT_METHODS),
+    NAME("template.Alert"), .kind = TPL_KIND_STRUCT, .is_named = true,
+    FIELDS(ALERT_FIELDS),   METHODS(ALERT_METHODS),
 };
 
 static void alerts_at(const struct tpl_value *v, size_t i, struct tpl_value *ret)
@@ -456,34 +427,22 @@ static const struct tpl_func ALERTS_METHODS[] = {
 };
 
 static const struct tpl_type ALERTS = {
-    NAME("template.Alerts"),
-    .kind = TPL_KIND_LIST,
-    .is_named = true,
-    .elem = &ALERT,
-    .at = alerts_at,
-    .methods = ALERTS_METHODS,
-    .method_count = ARRAY_LEN(ALERTS_METHODS),
+    NAME("template.Alerts"), .kind = TPL_KIND_LIST, .is_named = true,
+    .elem = &ALERT,          .at = alerts_at,       METHODS(ALERTS_METHODS),
 };
 
 // ---- Data -------------------------------------------------------------------------------------
 
-#define DATA_FIELD(fn, expression)                                                                 \
-    static void fn(const void *obj, struct tpl_value *ret)                                         \
-    {                                                                                              \
-        const struct tpldata *d = obj;                                                             \
-        *ret = (expression);                                                                       \
-    }
-
-DATA_FIELD(data_receiver, tpl_str(d->receiver))
-DATA_FIELD(data_status, tpl_str(d->status))
-DATA_FIELD(data_alerts, tpl_list(&ALERTS, d->alerts, d->alert_count))
-DATA_FIELD(data_reason, tpl_str(d->notification_reason))
-DATA_FIELD(data_group_labels, tplkv_value(&d->group_labels))
-DATA_FIELD(data_common_labels, tplkv_value(&d->common_labels))
-DATA_FIELD(data_common_annotations, tplkv_value(&d->common_annotations))
-DATA_FIELD(data_route_labels, tplkv_value(&d->route_labels))
-DATA_FIELD(data_external_url, tpl_str(d->external_url))
-DATA_FIELD(data_rendered, tpl_bool(d->are_route_labels_rendered))
+GETTER(tpldata, data_receiver, tpl_str(x->receiver))
+GETTER(tpldata, data_status, tpl_str(x->status))
+GETTER(tpldata, data_alerts, tpl_list(&ALERTS, x->alerts, x->alert_count))
+GETTER(tpldata, data_reason, tpl_str(x->notification_reason))
+GETTER(tpldata, data_group_labels, tplkv_value(&x->group_labels))
+GETTER(tpldata, data_common_labels, tplkv_value(&x->common_labels))
+GETTER(tpldata, data_common_annotations, tplkv_value(&x->common_annotations))
+GETTER(tpldata, data_route_labels, tplkv_value(&x->route_labels))
+GETTER(tpldata, data_external_url, tpl_str(x->external_url))
+GETTER(tpldata, data_rendered, tpl_bool(x->are_route_labels_rendered))
 
 static const struct tpl_field DATA_FIELDS[] = {
     {NAME("Receiver"), JSON("receiver"), &TPL_STRING, .get = data_receiver},
@@ -537,13 +496,8 @@ static const struct tpl_func DATA_METHODS[] = {
 };
 
 static const struct tpl_type DATA = {
-    NAME("template.Data"),
-    .kind = TPL_KIND_STRUCT,
-    .is_named = true,
-    .fields = DATA_FIELDS,
-    .field_count = ARRAY_LEN(DATA_FIELDS),
-    .methods = DATA_METHODS,
-    .method_count = ARRAY_LEN(DATA_METHODS),
+    NAME("template.Data"), .kind = TPL_KIND_STRUCT, .is_named = true,
+    FIELDS(DATA_FIELDS),   METHODS(DATA_METHODS),
 };
 
 struct tpl_value tpldata_value(const struct tpldata *d)

@@ -19,9 +19,6 @@ struct tplkv {
 struct tplkv tplkv_from_labels(const struct labels *l, struct arena *mem); // NULL: empty
 str tplkv_get(const struct tplkv *kv, str name);                           // missing: empty
 
-// Writes kv->count pairs to `ret` in the order of SortedPairs: alertname first, then by name.
-void tplkv_sorted_pairs(const struct tplkv *kv, struct label *ret);
-
 struct tpldata_alert {
     str status; // "firing" or "resolved"; data from a file may have any value
     struct tplkv labels, annotations;
