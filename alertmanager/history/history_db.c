@@ -51,45 +51,26 @@ static const char *const SCHEMA[] = {
 
 // ---- files -------------------------------------------------------------------------------------
 
-enum file { FILE_MAIN, FILE_WAL, FILE_DAMAGED, FILE_UNREADABLE, FILE_UNREADABLE_WAL, FILE_COPY };
-
-static const char *path_of(const struct history_db *db, enum file file, struct arena *mem)
+static uint64_t bytes_of(const struct history_db *db, enum db_file file)
 {
-    static const char *const SUFFIXES[] = {
-        "", "-wal", ".corrupt", ".unreadable", ".unreadable-wal", ".copy"};
-    return arena_printf(mem, "%s%s", db->path, SUFFIXES[file]).p;
-}
-
-static uint64_t bytes_of(const struct history_db *db, enum file file)
-{
-    defer(arena_done) struct arena mem = {0};
     struct stat st;
-    return db->opt.directory && stat(path_of(db, file, &mem), &st) == 0 ? (uint64_t)st.st_size : 0;
+    return db->opt.directory && stat(db->paths[file], &st) == 0 ? (uint64_t)st.st_size : 0;
 }
 
-static void remove_file(const struct history_db *db, enum file file)
+static bool rename_file(const struct history_db *db, enum db_file from, enum db_file to)
 {
-    defer(arena_done) struct arena mem = {0};
-    unlink(path_of(db, file, &mem));
+    return rename(db->paths[from], db->paths[to]) == 0;
 }
 
-static bool rename_file(const struct history_db *db, enum file from, enum file to)
+static bool exists(const struct history_db *db, enum db_file file)
 {
-    defer(arena_done) struct arena mem = {0};
-    return rename(path_of(db, from, &mem), path_of(db, to, &mem)) == 0;
+    return db->opt.directory && access(db->paths[file], F_OK) == 0;
 }
 
-static bool exists(const struct history_db *db, enum file file)
+static bool is_denied(const struct history_db *db, enum db_file file, int mode)
 {
-    defer(arena_done) struct arena mem = {0};
-    return db->opt.directory && access(path_of(db, file, &mem), F_OK) == 0;
-}
-
-static bool is_denied(const struct history_db *db, enum file file, int mode)
-{
-    defer(arena_done) struct arena mem = {0};
-    return db->opt.directory &&
-           faccessat(AT_FDCWD, path_of(db, file, &mem), mode, AT_EACCESS) != 0 && errno == EACCES;
+    return db->opt.directory && faccessat(AT_FDCWD, db->paths[file], mode, AT_EACCESS) != 0 &&
+           errno == EACCES;
 }
 
 static void note_lost_file(struct history_db *db)
@@ -108,14 +89,12 @@ static void rename_unreadable(struct history_db *db)
         note_lost_file(db);
 }
 
-static bool copy_file(const struct history_db *db, enum file from, enum file to)
+static bool copy_file(const struct history_db *db, enum db_file from, enum db_file to)
 {
-    defer(arena_done) struct arena mem = {0};
-    int in = open(path_of(db, from, &mem), O_RDONLY | O_CLOEXEC);
+    int in = open(db->paths[from], O_RDONLY | O_CLOEXEC);
     if (in < 0)
         return false;
-    int out =
-        open(path_of(db, to, &mem), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, FILE_MODE_PRIVATE);
+    int out = open(db->paths[to], O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, FILE_MODE_PRIVATE);
     ssize_t bytes = out < 0 ? -1 : 1;
     while (bytes > 0)
         bytes = fsync(out) == 0 ? sendfile(out, in, NULL, COPY_PIECE_BYTES) : -1;
@@ -125,13 +104,13 @@ static bool copy_file(const struct history_db *db, enum file from, enum file to)
 
 // SQLite would open a read-only file for reading only, so it is replaced by a writable copy, if
 // that fits beside the volume's reserve.
-static void replace_if_read_only(struct history_db *db, enum file file)
+static void replace_if_read_only(struct history_db *db, enum db_file file)
 {
     if (!is_denied(db, file, W_OK) || bytes_of(db, file) > db->spare_bytes)
         return;
-    remove_file(db, FILE_COPY);
+    unlink(db->paths[FILE_COPY]);
     if (!copy_file(db, file, FILE_COPY) || !rename_file(db, FILE_COPY, file))
-        remove_file(db, FILE_COPY);
+        unlink(db->paths[FILE_COPY]);
 }
 
 uint64_t history_db_wal_bytes(const struct history_db *db)
@@ -161,7 +140,7 @@ void history_db_measure(struct history_db *db)
     }
     uint64_t damaged_bytes = bytes_of(db, FILE_DAMAGED);
     if (damaged_bytes > 0 && s->bytes + damaged_bytes + HISTORY_DB_BYTES_MIN > s->bytes_max)
-        remove_file(db, FILE_DAMAGED);
+        unlink(db->paths[FILE_DAMAGED]);
 }
 
 void history_db_require_room(struct history_db *db)
@@ -178,9 +157,13 @@ struct history_db *history_db_new(const struct history_db_options *opt)
     sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
     struct history_db *db = mem_new(struct history_db);
     db->opt = *opt;
-    db->path =
+    static const char *const SUFFIXES[] = {
+        "", "-wal", ".corrupt", ".unreadable", ".unreadable-wal", ".copy"};
+    const char *path =
         opt->directory ? arena_printf(&db->mem, "%s/history.db", opt->directory).p : ":memory:";
-    db->journal_path = opt->directory ? arena_printf(&db->mem, "%s.journal", db->path).p : NULL;
+    for (size_t i = 0; i < ARRAY_LEN(db->paths); i++)
+        db->paths[i] = arena_printf(&db->mem, "%s%s", path, SUFFIXES[i]).p;
+    db->journal_path = opt->directory ? arena_printf(&db->mem, "%s.journal", path).p : NULL;
     list_init(&db->blocks);
     return db;
 }
@@ -276,7 +259,7 @@ static void create_if_missing(const struct history_db *db)
 {
     int flags = O_WRONLY | O_CREAT | O_CLOEXEC;
     bool is_missing = db->opt.directory && !exists(db, FILE_MAIN);
-    int fd = is_missing ? open(db->path, flags, FILE_MODE_PRIVATE) : -1;
+    int fd = is_missing ? open(db->paths[FILE_MAIN], flags, FILE_MODE_PRIVATE) : -1;
     if (fd >= 0)
         close(fd);
 }
@@ -287,7 +270,7 @@ static void connect_to_file(struct history_db *db)
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
     // By default SQLite turns a read lock into a write lock, which SMB volumes such as Azure Files
     // refuse. "unix-excl" takes the write lock at once, and keeps it until the file is closed.
-    int code = sqlite3_open_v2(db->path, &db->sqlite, flags, "unix-excl");
+    int code = sqlite3_open_v2(db->paths[FILE_MAIN], &db->sqlite, flags, "unix-excl");
     if (code != SQLITE_OK)
         history_db_fail(db, code, sqlite3_errstr(code));
     else if (sqlite3_db_readonly(db->sqlite, "main") || is_denied(db, FILE_WAL, W_OK))
@@ -333,11 +316,10 @@ static void write_gaps(struct history_db *db, time_ns committed_until, bool is_j
 // readable if history_db_measure removes the file.
 static int open_damaged(struct history_db *db)
 {
-    defer(arena_done) struct arena mem = {0};
     if (exists(db, FILE_MAIN) || !exists(db, FILE_DAMAGED))
         return -1;
     db->has_lost_file = true;
-    return open(path_of(db, FILE_DAMAGED, &mem), O_RDONLY | O_CLOEXEC);
+    return open(db->paths[FILE_DAMAGED], O_RDONLY | O_CLOEXEC);
 }
 
 static void open_db(struct history_db *db)
@@ -370,7 +352,8 @@ static void open_db(struct history_db *db)
 
 static bool is_removed(const struct history_db *db)
 {
-    return db->sqlite && db->opt.directory && access(db->path, F_OK) != 0 && errno == ENOENT;
+    return db->sqlite && db->opt.directory && access(db->paths[FILE_MAIN], F_OK) != 0 &&
+           errno == ENOENT;
 }
 
 static bool is_replaced(const struct history_db *db)
@@ -392,7 +375,7 @@ void history_db_begin(struct history_db *db, time_ns now)
     db->error_code = SQLITE_OK;
     if (is_removed(db)) {
         disconnect(db);
-        remove_file(db, FILE_WAL);
+        unlink(db->paths[FILE_WAL]);
         note_lost_file(db);
     } else if (is_replaced(db)) {
         disconnect(db);
@@ -408,7 +391,7 @@ static void set_aside(struct history_db *db)
     disconnect(db);
     if (!rename_file(db, FILE_MAIN, FILE_DAMAGED))
         return;
-    remove_file(db, FILE_WAL);
+    unlink(db->paths[FILE_WAL]);
     note_lost_file(db);
 }
 

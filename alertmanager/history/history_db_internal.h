@@ -38,10 +38,12 @@ struct history_damage {
     struct history_position first;
 };
 
+enum db_file { FILE_MAIN, FILE_WAL, FILE_DAMAGED, FILE_UNREADABLE, FILE_UNREADABLE_WAL, FILE_COPY };
+
 struct history_db {
     struct history_db_options opt;
     struct arena mem;
-    const char *path, *journal_path;
+    const char *paths[FILE_COPY + 1], *journal_path;
     sqlite3 *sqlite;       // NULL: closed
     struct map statements; // prepared statements, by the address of their SQL
     time_ns now;

@@ -18,7 +18,7 @@ static const char *const KIND_NAMES[HISTORY_KIND_END] = {
     [HISTORY_SILENCE] = "silence",     [HISTORY_GAP] = "gap",
 };
 
-str history_kind_name(enum history_kind kind)
+static str history_kind_name(enum history_kind kind)
 {
     return str_c(KIND_NAMES[kind]);
 }

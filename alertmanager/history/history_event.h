@@ -35,7 +35,6 @@ enum history_kind {
 #define HISTORY_KINDS_NOTIFICATION                                                                 \
     (HISTORY_KIND_BIT(HISTORY_DELIVERED) | HISTORY_KIND_BIT(HISTORY_FAILED))
 
-str history_kind_name(enum history_kind kind); // "firing", …
 bool history_kind_parse(str name, enum history_kind *ret);
 
 static inline bool history_kind_is_of_alert(enum history_kind kind)

@@ -8,7 +8,7 @@ void history_db_fail(struct history_db *db, int code, const char *why)
     if (db->error_code != SQLITE_OK)
         return;
     db->error_code = code;
-    err_set(&db->error, ERR_IO, "%s: %s", db->path, why);
+    err_set(&db->error, ERR_IO, "%s: %s", db->paths[FILE_MAIN], why);
 }
 
 static bool check(struct history_db *db, int code)
