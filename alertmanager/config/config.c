@@ -10,6 +10,7 @@
 #include "base/core/path.h"
 #include "base/env/files.h"
 #include "base/text/unicode.h"
+#include "notify/text_map.h"
 
 // The lists that both the main file and an included one may have.
 #define RULES(struct_, member)                                                                     \
@@ -129,17 +130,17 @@ void config_own_matchers(struct config_loader *l, struct matchers m)
     l->config->owned = owned;
 }
 
-str quoted(struct arena *mem, str s)
+const char *quoted(struct arena *mem, str s)
 {
     defer(buf_done) struct buf text = {.max = ERR_TEXT_BYTES};
     buf_put_quoted(&text, s);
-    return arena_str(mem, buf_str(&text));
+    return arena_c(mem, buf_str(&text));
 }
 
-bool check_at_most_one(struct yaml_binder *b, str one, str other, const char *names)
+bool check_not_both(struct yaml_binder *b, str value, str file, const char *key)
 {
-    return one.n == 0 || other.n == 0 ||
-           yaml_fail(b, "at most one of %s must be configured", names);
+    return value.n == 0 || file.n == 0 ||
+           yaml_fail(b, "at most one of %s & %s_file must be configured", key, key);
 }
 
 enum name_mode config_name_mode(enum matcher_mode m)
@@ -154,11 +155,6 @@ uint64_t config_name_hash(str name)
     return fnv1a64(FNV1A64_INIT, name);
 }
 
-static bool is_receiver(const void *item, const void *key)
-{
-    return str_eq(((const struct config_receiver *)item)->name, *(const str *)key);
-}
-
 bool config_may_inhibit(const struct config *c, const struct labels *labels)
 {
     for (size_t i = 0; c && i < c->rule_count; i++) {
@@ -170,17 +166,12 @@ bool config_may_inhibit(const struct config *c, const struct labels *labels)
 
 const struct config_receiver *config_find_receiver(const struct config *c, str name)
 {
-    return map_find(&c->receivers_by_name, config_name_hash(name), is_receiver, &name);
-}
-
-static bool is_interval(const void *item, const void *key)
-{
-    return str_eq(((const struct named_interval *)item)->name, *(const str *)key);
+    return map_find(&c->receivers_by_name, config_name_hash(name), text_map_eq, &name);
 }
 
 const struct named_interval *config_find_interval(const struct config *c, str name)
 {
-    return map_find(&c->intervals_by_name, config_name_hash(name), is_interval, &name);
+    return map_find(&c->intervals_by_name, config_name_hash(name), text_map_eq, &name);
 }
 
 // ---- compiling ---------------------------------------------------------------------------------

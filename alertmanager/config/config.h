@@ -217,8 +217,8 @@ struct fallback_conf {
 struct overlay_entry;
 
 struct config_receiver {
-    const struct yaml_node *node; // its place in the files (finding.h)
-    str name;
+    str name;                                      // first, for text_map.h
+    const struct yaml_node *node;                  // its place in the files (finding.h)
     struct yaml_str_map labels;                    // always includes "name"
     struct fallback_conf *fallback;                // NULL: none
     VEC(const struct overlay_entry *) escalations; // from the overlay
@@ -341,7 +341,7 @@ struct config {
     struct owned_matchers *owned; // matchers whose regular expressions config_unref frees
 
     struct config_options options; // how config_print loads the sources again
-    struct buf printed;            // the result of config_print, once somebody has asked for it
+    struct buf printed;            // the result of config_print, once a caller has asked for it
 
     // What the integrations of this configuration need to render and send. The app sets it between
     // loading and the first use; nothing else changes after loading.

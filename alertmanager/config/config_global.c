@@ -177,27 +177,22 @@ static str given(const struct yaml_url *u) // a non-empty string if the URL is s
 
 bool config_global_check(struct yaml_binder *b, const struct config_global *g)
 {
-    return check_at_most_one(b, g->slack_app_token, g->slack_app_token_file,
-                             "slack_app_token & slack_app_token_file") &&
-           check_at_most_one(b, given(&g->slack_api_url), g->slack_api_url_file,
-                             "slack_api_url & slack_api_url_file") &&
+    return check_not_both(b, g->slack_app_token, g->slack_app_token_file, "slack_app_token") &&
+           check_not_both(b, given(&g->slack_api_url), g->slack_api_url_file, "slack_api_url") &&
            check_slack(b, g) &&
-           check_at_most_one(b, g->opsgenie_api_key, g->opsgenie_api_key_file,
-                             "opsgenie_api_key & opsgenie_api_key_file") &&
-           check_at_most_one(b, g->victorops_api_key, g->victorops_api_key_file,
-                             "victorops_api_key & victorops_api_key_file") &&
-           check_at_most_one(b, g->telegram_bot_token, g->telegram_bot_token_file,
-                             "telegram_bot_token & telegram_bot_token_file") &&
-           check_at_most_one(b, g->smtp_auth_password, g->smtp_auth_password_file,
-                             "smtp_auth_password & smtp_auth_password_file") &&
-           check_at_most_one(b, g->rocketchat_token, g->rocketchat_token_file,
-                             "rocketchat_token & rocketchat_token_file") &&
-           check_at_most_one(b, g->rocketchat_token_id, g->rocketchat_token_id_file,
-                             "rocketchat_token_id & rocketchat_token_id_file") &&
-           check_at_most_one(b, g->smtp_auth_secret, g->smtp_auth_secret_file,
-                             "smtp_auth_secret & smtp_auth_secret_file") &&
-           check_at_most_one(b, g->wechat_api_secret, g->wechat_api_secret_file,
-                             "wechat_api_secret & wechat_api_secret_file") &&
-           check_at_most_one(b, given(&g->mattermost_webhook_url), g->mattermost_webhook_url_file,
-                             "mattermost_webhook_url & mattermost_webhook_url_file");
+           check_not_both(b, g->opsgenie_api_key, g->opsgenie_api_key_file, "opsgenie_api_key") &&
+           check_not_both(b, g->victorops_api_key, g->victorops_api_key_file,
+                          "victorops_api_key") &&
+           check_not_both(b, g->telegram_bot_token, g->telegram_bot_token_file,
+                          "telegram_bot_token") &&
+           check_not_both(b, g->smtp_auth_password, g->smtp_auth_password_file,
+                          "smtp_auth_password") &&
+           check_not_both(b, g->rocketchat_token, g->rocketchat_token_file, "rocketchat_token") &&
+           check_not_both(b, g->rocketchat_token_id, g->rocketchat_token_id_file,
+                          "rocketchat_token_id") &&
+           check_not_both(b, g->smtp_auth_secret, g->smtp_auth_secret_file, "smtp_auth_secret") &&
+           check_not_both(b, g->wechat_api_secret, g->wechat_api_secret_file,
+                          "wechat_api_secret") &&
+           check_not_both(b, given(&g->mattermost_webhook_url), g->mattermost_webhook_url_file,
+                          "mattermost_webhook_url");
 }

@@ -38,8 +38,7 @@ bool bind_proxy_headers(struct yaml_binder *b, const struct yaml_node *node, voi
         if (!yaml_to_str(m->key, &headers->items[i].name))
             return yaml_problem_type(b, m->key, "string");
         if (m->is_repeated)
-            yaml_problem(b, m->value, "key %.*s already set in map",
-                         STR(quoted(b->mem, m->key->text)));
+            yaml_problem(b, m->value, "key %s already set in map", quoted(b->mem, m->key->text));
         bind_secrets(b, m->value, &headers->items[i].values);
     }
     qsort(headers->items, headers->count, sizeof(*headers->items), str_cmp_items);
@@ -112,7 +111,7 @@ bool bind_headers(struct yaml_binder *b, const struct yaml_node *node, void *to)
         if (!yaml_to_str(m->key, &name))
             return yaml_problem_type(b, m->key, "string");
         if (m->is_repeated)
-            yaml_problem(b, m->value, "key %.*s already set in map", STR(quoted(b->mem, name)));
+            yaml_problem(b, m->value, "key %s already set in map", quoted(b->mem, name));
         yaml_bind_struct(b, m->value, &HEADER_YAML, h);
         h->name = name;
     }
@@ -148,7 +147,7 @@ bool check_headers(struct yaml_binder *b, const struct headers_conf *headers)
     for (size_t i = 0; i < headers->count; i++) {
         str name = httpconf_canonical_name(headers->items[i].name, b->mem);
         if (str_is_one_of(name, RESERVED_HEADERS))
-            return yaml_fail(b, "setting header %.*s is not allowed", STR(quoted(b->mem, name)));
+            return yaml_fail(b, "setting header %s is not allowed", quoted(b->mem, name));
     }
     return true;
 }

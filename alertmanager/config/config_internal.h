@@ -53,7 +53,7 @@ bool config_routes_compile(struct config_loader *l, struct err *err);
 void config_own_matchers(struct config_loader *l, struct matchers m);
 
 // Returns `s` quoted as by Go's %q, allocated in `mem`.
-str quoted(struct arena *mem, str s);
+const char *quoted(struct arena *mem, str s);
 
 uint64_t config_name_hash(str name); // for receivers_by_name and intervals_by_name
 
@@ -61,7 +61,7 @@ uint64_t config_name_hash(str name); // for receivers_by_name and intervals_by_n
 // Binds a list of strings. Errors name the two Go types.
 bool bind_str_list(struct yaml_binder *b, const struct yaml_node *node, const char *list_type,
                    const char *item_type, struct str_list *to);
-bool check_at_most_one(struct yaml_binder *b, str one, str other, const char *names);
+bool check_not_both(struct yaml_binder *b, str value, str file, const char *key);
 
 // Resolves the file paths in `t` against `dir`. NULL is fine.
 void tls_conf_join_dir(struct tlsconf *t, str dir, struct arena *mem);
@@ -113,6 +113,7 @@ yaml_bind_fn bind_matchers;
 void print_matchers(struct yaml_printer *p, const void *from);
 bool is_without_matchers(const void *from);
 void append_matchers(struct config_loader *l, struct matchers *to, const struct matchers *more);
+struct str_list config_sorted_names(const struct str_list *list, struct arena *mem); // each once
 // Rejects null items in the member `routes` of `node`.
 bool check_route_items(struct yaml_binder *b, const struct yaml_node *node);
 // Checks the routes, and indexes the time intervals by name.

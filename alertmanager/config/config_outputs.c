@@ -186,16 +186,16 @@ static bool check_kafka_output(struct yaml_binder *b, const struct yaml_node *no
         return yaml_fail(b, "event_recorder kafka output requires a topic");
     if (!str_is_one_of(k->acks, "none leader all"))
         return yaml_fail(b,
-                         "event_recorder kafka: unknown acks %.*s, must be \"none\", \"leader\", "
+                         "event_recorder kafka: unknown acks %s, must be \"none\", \"leader\", "
                          "or \"all\"",
-                         STR(quoted(b->mem, k->acks)));
+                         quoted(b->mem, k->acks));
     if (k->compression.n && !str_is_one_of(k->compression, "none gzip snappy lz4 zstd"))
-        return yaml_fail(b, "event_recorder kafka: unknown compression %.*s",
-                         STR(quoted(b->mem, k->compression)));
+        return yaml_fail(b, "event_recorder kafka: unknown compression %s",
+                         quoted(b->mem, k->compression));
     if (!str_is_one_of(k->format, "json protobuf"))
         return yaml_fail(
-            b, "event_recorder kafka: unknown format %.*s, must be \"json\" or \"protobuf\"",
-            STR(quoted(b->mem, k->format)));
+            b, "event_recorder kafka: unknown format %s, must be \"json\" or \"protobuf\"",
+            quoted(b->mem, k->format));
     k->buffer_size = k->buffer_size > 0 ? k->buffer_size : 1024;
     k->broker_list = join_sorted(&k->brokers, b->mem);
     return identify(b, node, to, EVENT_OUTPUT_KAFKA,
@@ -228,8 +228,8 @@ static bool add_output(struct yaml_binder *b, struct event_recorder_conf *r,
         return yaml_fail(b, "event_recorder has more than %d outputs", CONFIG_OUTPUTS_MAX);
     for (size_t i = 0; i < r->output_count && o->name.n; i++) {
         if (str_eq(r->outputs[i]->id, o->id))
-            return yaml_fail(b, "event_recorder has two %s outputs with the name %.*s",
-                             KINDS[o->kind], STR(quoted(b->mem, o->name)));
+            return yaml_fail(b, "event_recorder has two %s outputs with the name %s",
+                             KINDS[o->kind], quoted(b->mem, o->name));
     }
     if (o->name.n == 0 && log)
         log_warn(log,

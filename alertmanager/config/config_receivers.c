@@ -15,13 +15,12 @@ void receiver_defaults(UNUSED struct yaml_binder *b, void *to)
     ((struct integration_conf *)to)->send_resolved = true;
 }
 
-bool check_exactly_one(struct yaml_binder *b, bool has_one, bool has_other, const char *one,
-                       const char *other)
+bool check_exactly_one(struct yaml_binder *b, bool has_value, bool has_file, const char *key)
 {
-    if (!has_one && !has_other)
-        return yaml_fail(b, "one of %s or %s must be configured", one, other);
-    if (has_one && has_other)
-        return yaml_fail(b, "at most one of %s & %s must be configured", one, other);
+    if (!has_value && !has_file)
+        return yaml_fail(b, "one of %s or %s_file must be configured", key, key);
+    if (has_value && has_file)
+        return yaml_fail(b, "at most one of %s & %s_file must be configured", key, key);
     return true;
 }
 
@@ -30,10 +29,10 @@ bool check_exactly_one(struct yaml_binder *b, bool has_one, bool has_other, cons
 // Every receiver has the label "name", with its name as the value.
 static bool add_name_label(struct yaml_binder *b, struct config_receiver *r)
 {
-    const str *given = yaml_str_map_find(&r->labels, S("name"));
-    if (given && !str_eq(*given, r->name))
-        return yaml_fail(b, "receiver label \"name\" must match receiver name %.*s, got %.*s",
-                         STR(quoted(b->mem, r->name)), STR(quoted(b->mem, *given)));
+    const str *written = yaml_str_map_find(&r->labels, S("name"));
+    if (written && !str_eq(*written, r->name))
+        return yaml_fail(b, "receiver label \"name\" must match receiver name %s, got %s",
+                         quoted(b->mem, r->name), quoted(b->mem, *written));
     struct yaml_str_pair *label = arena_new(b->mem, struct yaml_str_pair);
     *label = (struct yaml_str_pair){S("name"), r->name};
     r->labels = yaml_str_map_merge(r->labels, (struct yaml_str_map){label, 1}, b->mem);
@@ -179,20 +178,20 @@ static bool check_fallbacks(struct yaml_binder *b, const struct config *c,
     const struct config_receiver *r = first, *seen[CONFIG_FALLBACKS_MAX];
     for (size_t count = 0; r->fallback && r->fallback->receiver.n; count++) {
         b->at = yaml_get(yaml_get(r->node, S("fallback")), S("receiver"));
-        str name = quoted(b->mem, r->name), next = quoted(b->mem, r->fallback->receiver);
-        buf_printf(&path, "%.*s -> ", STR(name));
+        const char *name = quoted(b->mem, r->name), *next = quoted(b->mem, r->fallback->receiver);
+        buf_printf(&path, "%s -> ", name);
         if (count == CONFIG_FALLBACKS_MAX)
-            return yaml_fail(b, "more than %d fallbacks follow each other: %.*s%.*s",
-                             CONFIG_FALLBACKS_MAX, STR(buf_str(&path)), STR(next));
+            return yaml_fail(b, "more than %d fallbacks follow each other: %.*s%s",
+                             CONFIG_FALLBACKS_MAX, STR(buf_str(&path)), next);
         seen[count] = r;
         r = config_find_receiver(c, r->fallback->receiver);
         if (!r || count_integrations(r) == 0)
-            return yaml_fail(b, "the fallback of receiver %.*s is %.*s, which %s", STR(name),
-                             STR(next), r ? "has no integrations" : "is not defined");
+            return yaml_fail(b, "the fallback of receiver %s is %s, which %s", name, next,
+                             r ? "has no integrations" : "is not defined");
         for (size_t i = 0; i <= count; i++) {
             if (seen[i] == r)
-                return yaml_fail(b, "the fallbacks form a cycle: %.*s%.*s", STR(buf_str(&path)),
-                                 STR(next));
+                return yaml_fail(b, "the fallbacks form a cycle: %.*s%s", STR(buf_str(&path)),
+                                 next);
         }
     }
     return true;
@@ -204,8 +203,7 @@ static bool add_receiver(struct yaml_binder *b, struct config *c, struct config_
     if (r->name.n == 0) // check_receiver reports all but a null entry
         return r->node->kind != YAML_NULL || yaml_fail(b, "missing name in receiver");
     if (config_find_receiver(c, r->name))
-        return yaml_fail(b, "notification config name %.*s is not unique",
-                         STR(quoted(b->mem, r->name)));
+        return yaml_fail(b, "notification config name %s is not unique", quoted(b->mem, r->name));
     map_insert(&c->receivers_by_name, config_name_hash(r->name), r);
     return true;
 }

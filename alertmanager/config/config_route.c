@@ -68,7 +68,7 @@ static bool check_names(struct yaml_binder *b, const struct yaml_str_map *map)
 {
     for (size_t i = 0; i < map->count; i++) {
         if (!label_name_is_valid(NAME_CLASSIC, map->items[i].key))
-            return yaml_fail(b, "invalid label name %.*s", STR(quoted(b->mem, map->items[i].key)));
+            return yaml_fail(b, "invalid label name %s", quoted(b->mem, map->items[i].key));
     }
     return true;
 }
@@ -85,13 +85,12 @@ static bool bind_regex_map(struct yaml_binder *b, const struct yaml_node *node, 
         if (!yaml_to_str(m->key, &pair->key))
             return yaml_problem_type(b, m->key, "string");
         if (m->is_repeated) {
-            yaml_problem(b, m->value, "key %.*s already set in map",
-                         STR(quoted(b->mem, pair->key)));
+            yaml_problem(b, m->value, "key %s already set in map", quoted(b->mem, pair->key));
             continue;
         }
         b->at = m->value;
         if (m->value->kind == YAML_NULL)
-            yaml_fail(b, "invalid regexp value for %.*s", STR(quoted(b->mem, pair->key)));
+            yaml_fail(b, "invalid regexp value for %s", quoted(b->mem, pair->key));
         else if (yaml_bind_regex(b, m->value, &pair->value))
             map->count++;
         if (!yaml_recover(b))
@@ -162,8 +161,7 @@ static bool check_group_by(struct yaml_binder *b, struct config_route *r)
         if (str_eq(name, S("...")))
             r->is_grouped_by_all = true;
         else if (!label_name_is_valid(mode, name))
-            return yaml_fail(b, "invalid label name %.*s in group_by list",
-                             STR(quoted(b->mem, name)));
+            return yaml_fail(b, "invalid label name %s in group_by list", quoted(b->mem, name));
     }
     for (size_t i = 0; r->is_grouped_by_all && i < r->group_by.count; i++) {
         if (!str_eq(r->group_by.items[i], S("...")))
@@ -173,8 +171,8 @@ static bool check_group_by(struct yaml_binder *b, struct config_route *r)
     for (size_t i = 0; !r->is_grouped_by_all && i < r->group_by.count; i++) {
         for (size_t j = 0; j < i; j++) {
             if (str_eq(r->group_by.items[i], r->group_by.items[j]))
-                return yaml_fail(b, "duplicated label %.*s in group_by",
-                                 STR(quoted(b->mem, r->group_by.items[i])));
+                return yaml_fail(b, "duplicated label %s in group_by",
+                                 quoted(b->mem, r->group_by.items[i]));
         }
     }
     return true;
@@ -185,10 +183,9 @@ static bool check_route_labels(struct yaml_binder *b, const struct config_route 
     for (size_t i = 0; i < r->labels.count; i++) {
         str name = r->labels.items[i].key;
         if (!label_name_is_valid(NAME_UTF8, name))
-            return yaml_fail(b, "%.*s is not a valid label name", STR(quoted(b->mem, name)));
+            return yaml_fail(b, "%s is not a valid label name", quoted(b->mem, name));
         if (!label_name_is_valid(loader_of(b)->names, name))
-            return yaml_fail(b, "invalid label name %.*s in route labels",
-                             STR(quoted(b->mem, name)));
+            return yaml_fail(b, "invalid label name %s in route labels", quoted(b->mem, name));
     }
     return true;
 }
@@ -275,7 +272,7 @@ static bool check_receiver_known(struct yaml_binder *b, const struct config *c,
 {
     if (r->receiver.n == 0 || config_find_receiver(c, r->receiver))
         return true;
-    return yaml_fail(b, "undefined receiver %.*s used in route", STR(quoted(b->mem, r->receiver)));
+    return yaml_fail(b, "undefined receiver %s used in route", quoted(b->mem, r->receiver));
 }
 
 static bool check_names_known(struct yaml_binder *b, const struct config *c,
@@ -285,7 +282,7 @@ static bool check_names_known(struct yaml_binder *b, const struct config *c,
         str name;
         b->at = list->items[i];
         if (yaml_to_str(b->at, &name) && !config_find_interval(c, name))
-            yaml_fail(b, "undefined time interval %.*s used in route", STR(quoted(b->mem, name)));
+            yaml_fail(b, "undefined time interval %s used in route", quoted(b->mem, name));
         if (!yaml_recover(b))
             return false;
     }
@@ -308,7 +305,7 @@ static bool add_intervals(struct yaml_binder *b, struct config *c, const struct 
             continue;
         b->at = yaml_get(n->node, S("name")) ?: n->node;
         if (config_find_interval(c, n->name))
-            yaml_fail(b, "%s %.*s is not unique", kind, STR(quoted(b->mem, n->name)));
+            yaml_fail(b, "%s %s is not unique", kind, quoted(b->mem, n->name));
         else
             map_insert(&c->intervals_by_name, config_name_hash(n->name), n);
         if (!yaml_recover(b))
@@ -358,8 +355,8 @@ static bool check_rule(struct yaml_binder *b, UNUSED const struct yaml_node *nod
         return false;
     for (size_t i = 0; i < r->equal.count; i++) {
         if (!label_name_is_valid(loader_of(b)->names, r->equal.items[i]))
-            return yaml_fail(b, "invalid label name %.*s in equal list",
-                             STR(quoted(b->mem, r->equal.items[i])));
+            return yaml_fail(b, "invalid label name %s in equal list",
+                             quoted(b->mem, r->equal.items[i]));
     }
     if (!add_old_form(b, &r->source, &r->source_match, &r->source_match_re) ||
         !add_old_form(b, &r->target, &r->target_match, &r->target_match_re))
@@ -384,7 +381,7 @@ const struct yaml_struct CONFIG_RULE_YAML =
     TABLE(config_rule, "common.plain", RULE_FIELDS, .check = check_rule,
           YAML_KEEPS_NODE(struct config_rule, node));
 
-static struct str_list sorted_unique(const struct str_list *list, struct arena *mem)
+struct str_list config_sorted_names(const struct str_list *list, struct arena *mem)
 {
     struct str_list out = {arena_array(mem, str, list->count), 0};
     if (list->count)
@@ -407,6 +404,6 @@ void config_rules_compile(struct config_loader *l)
         c->rules[i] = (struct inhibit_rule){.name = r->name,
                                             .source = r->source,
                                             .target = r->target,
-                                            .equal = sorted_unique(&r->equal, l->mem)};
+                                            .equal = config_sorted_names(&r->equal, l->mem)};
     }
 }

@@ -2,6 +2,7 @@
 #include "alertmanager/config/route.h"
 
 #include "alertmanager/config/config.h"
+#include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/overlay.h"
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
@@ -42,16 +43,6 @@ static void inherit(struct route *r, const struct config_route *written, const s
     r->is_escalation =
         written->is_escalation.is_set ? written->is_escalation.value : from->is_escalation;
     r->wait = r->is_escalation ? r->group_wait : 0;
-}
-
-static struct str_list sorted(const struct str_list *list, struct arena *mem)
-{
-    struct str_list copy = {arena_array(mem, str, list->count), list->count};
-    if (list->count) {
-        memcpy(copy.items, list->items, list->count * sizeof(str));
-        qsort(copy.items, copy.count, sizeof(str), str_cmp_items);
-    }
-    return copy;
 }
 
 static const struct named_interval *const *resolve(struct compiler *c, const struct str_list *names)
@@ -198,7 +189,7 @@ static bool compile(struct compiler *c, const struct config_route *written,
     assert(r->receiver);
     inherit(r, written, parent);
     if (written->has_group_by)
-        r->group_by = sorted(&r->group_by, c->mem);
+        r->group_by = config_sorted_names(&r->group_by, c->mem);
     r->labels =
         parent ? yaml_str_map_merge(parent->labels, written->labels, c->mem) : written->labels;
     r->mute_names = written->mute_intervals;

@@ -324,7 +324,7 @@ static uint64_t digest_now(struct env *env, struct str_list paths)
 uint64_t config_files_digest_now(struct env *env, str path, struct str_list includes,
                                  struct str_list templates)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct includes in = {.env = env, .mem = &mem, .patterns = includes};
     struct str_list paths = {&path, 1};
     uint64_t sum = digest_now(env, paths);
@@ -339,6 +339,5 @@ uint64_t config_files_digest_now(struct env *env, str path, struct str_list incl
             sum += digest_now(env, paths);
     }
     map_done(&in.seen);
-    arena_done(&mem);
     return sum;
 }

@@ -41,7 +41,7 @@ static bool parse_file(struct templates *t, struct env *env, str path, struct er
 static bool parse_matching(struct templates *t, struct env *env, str pattern,
                            templates_failure_fn *on_failure, void *owner)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct err err = ERR_INIT;
     str *paths;
     size_t count = 0;
@@ -50,7 +50,6 @@ static bool parse_matching(struct templates *t, struct env *env, str pattern,
         err_clear(&err);
         goes_on = parse_file(t, env, paths[i], &err) || on_failure(owner, &err);
     }
-    arena_done(&mem);
     return goes_on;
 }
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 ALERTMANAGER = pathlib.Path(__file__).resolve().parents[2] / "alertmanager"
-FIELD = re.compile(r'YAML_FIELD\(struct config_route, (\w+),\s+"(\w+)"')
+FIELD = re.compile(r'\(\s*(?:struct )?config_route,\s+(\w+)(?:,\s+"(\w+)")?')  # without a key, that is the member's name
 COMMENT = re.compile(r"//.*")
 
 
@@ -47,7 +47,8 @@ def forgotten(user: User, options: list[tuple[str, str]]) -> Iterator[str]:
 
 
 def main() -> int:
-    options = FIELD.findall((ALERTMANAGER / "config/config_route.c").read_text(encoding="utf-8"))
+    rows = FIELD.findall((ALERTMANAGER / "config/config_route.c").read_text(encoding="utf-8"))
+    options = [(member, key or member) for member, key in rows if member not in ("has_group_by", "node")]
     if not options:
         sys.exit("found no route options in alertmanager/config/config_route.c")
     problems = [problem for user in USERS for problem in forgotten(user, options)]

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "alertmanager/config/finding.h"
 #include "alertmanager/config/tables.h"
 #include "base/text/unicode.h"
 
@@ -62,16 +63,8 @@ const struct yaml_struct ACCESS_YAML = TABLE(access_rules, "access file", RULES_
 
 // Fails with the line of the mapping's `key`, or of the mapping itself if it lacks that key.
 #define fail_at(err, mapping, key, format, ...)                                                    \
-    err_set(err, ERR_INVALID, "line %u: " format, line_of(mapping, key), ##__VA_ARGS__)
-
-static unsigned line_of(const struct yaml_node *mapping, const char *key)
-{
-    for (size_t i = 0; mapping->kind == YAML_MAPPING && i < mapping->count; i++) {
-        if (str_eq(mapping->members[i].key->text, str_c(key)))
-            return mapping->members[i].key->line;
-    }
-    return MAX(mapping->line, 1u);
-}
+    err_set(err, ERR_INVALID, "line %u: " format, MAX(config_key_node(mapping, key)->line, 1u),    \
+            ##__VA_ARGS__)
 
 static struct access_grant *grant_at(const struct access_rules *rules, size_t index)
 {
@@ -386,17 +379,6 @@ static const str *find_misplaced_login(const struct webconf *web, const struct a
     return NULL;
 }
 
-static void report_misplaced_login(const struct access_grant *g, str login,
-                                   access_mistake_fn *on_mistake, void *owner)
-{
-    struct err mistake = ERR_INIT;
-    fail_at(&mistake, g->node, "users",
-            "\"%.*s\" has a password in the web configuration, so it belongs in logins; users are "
-            "people whom the proxy names",
-            STR(login));
-    on_mistake(owner, &mistake);
-}
-
 static void report_logins(const struct yaml_node *mapping, struct str_list logins,
                           const struct webconf *web, access_mistake_fn *on_mistake, void *owner)
 {
@@ -431,8 +413,14 @@ void access_find_unusable_logins(const struct access_rules *rules, const struct 
         const struct access_grant *g = grant_at(rules, i);
         report_logins(g->node, g->logins, web, on_mistake, owner);
         const str *misplaced = find_misplaced_login(web, g);
-        if (misplaced)
-            report_misplaced_login(g, *misplaced, on_mistake, owner);
+        if (misplaced) {
+            struct err mistake = ERR_INIT;
+            fail_at(&mistake, g->node, "users",
+                    "\"%.*s\" has a password in the web configuration, so it belongs in logins; "
+                    "users are people whom the proxy names",
+                    STR(*misplaced));
+            on_mistake(owner, &mistake);
+        }
         if (g->is_for_anonymous && !admits_anonymous(web))
             report_anonymous(g->node, "anonymous", on_mistake, owner);
     }

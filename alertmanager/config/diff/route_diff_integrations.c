@@ -88,7 +88,7 @@ static void add_named(struct destinations *all, struct destination x, const stru
     for (; x.type && *keys; keys++) {
         str value = text_of(node, *keys);
         if (value.n && !str_eq(value, S(YAML_SECRET_TEXT)))
-            x.name = arena_printf(mem, "%.*s %s=%.*s", STR(x.name), *keys, STR(quoted(mem, value)));
+            x.name = arena_printf(mem, "%.*s %s=%s", STR(x.name), *keys, quoted(mem, value));
     }
     vec_push_in(all, mem, x);
 }
@@ -103,7 +103,7 @@ static void add_addresses(struct destinations *all, struct destination x, struct
         list = (struct mail_addresses){.items = &whole, .count = 1};
     x.secrets = 0; // that hash is of the whole list
     for (size_t i = 0; i < list.count; i++) {
-        x.name = arena_printf(mem, "email to=%.*s", STR(quoted(mem, list.items[i].address)));
+        x.name = arena_printf(mem, "email to=%s", quoted(mem, list.items[i].address));
         vec_push_in(all, mem, x);
     }
 }

@@ -40,9 +40,9 @@ struct time_interval {
 };
 
 struct named_interval {
+    str name;                     // first, for text_map.h
     const struct yaml_node *node; // its place in the files
-    str name;
-    struct yaml_list intervals; // holds struct time_interval
+    struct yaml_list intervals;   // holds struct time_interval
 };
 
 bool time_interval_contains(const struct time_interval *i, struct env *env, time_ns t);

@@ -14,8 +14,7 @@ static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
     const struct discord_conf *c = to;
-    return check_exactly_one(b, c->webhook_url.is_set, c->webhook_url_file.n > 0, "webhook_url",
-                             "webhook_url_file");
+    return check_exactly_one(b, c->webhook_url.is_set, c->webhook_url_file.n > 0, "webhook_url");
 }
 
 static const struct yaml_field FIELDS[] = {

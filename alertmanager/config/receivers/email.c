@@ -24,8 +24,8 @@ static bool check_headers_unique(struct yaml_binder *b, struct email_conf *c)
     yaml_str_map_sort(h);
     for (size_t i = 1; i < h->count; i++) {
         if (str_eq(h->items[i - 1].key, h->items[i].key))
-            return yaml_fail(b, "duplicate header %.*s in email config",
-                             STR(quoted(b->mem, h->items[i].key)));
+            return yaml_fail(b, "duplicate header %s in email config",
+                             quoted(b->mem, h->items[i].key));
     }
     return true;
 }

@@ -10,9 +10,8 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
     const struct incidentio_conf *c = to;
     const struct http_conf *http = c->base.written_http;
     bool has_token = c->alert_source_token.n || c->alert_source_token_file.n;
-    if (!check_exactly_one(b, c->url.is_set, c->url_file.n > 0, "url", "url_file") ||
-        !check_at_most_one(b, c->alert_source_token, c->alert_source_token_file,
-                           "alert_source_token & alert_source_token_file"))
+    if (!check_exactly_one(b, c->url.is_set, c->url_file.n > 0, "url") ||
+        !check_not_both(b, c->alert_source_token, c->alert_source_token_file, "alert_source_token"))
         return false;
     if (http && http->authorization && has_token)
         return yaml_fail(b, "cannot specify alert_source_token or alert_source_token_file when "

@@ -105,8 +105,7 @@ extern const str EMAIL_USUAL_SUBJECT;
 const struct yaml_node *pagerduty_details_with(str name, str text, struct arena *mem);
 
 // Fails with "one of a or b must be configured", or "at most one of a & b must be configured".
-bool check_exactly_one(struct yaml_binder *b, bool has_one, bool has_other, const char *one,
-                       const char *other);
+bool check_exactly_one(struct yaml_binder *b, bool has_value, bool has_file, const char *key);
 
 // ---- values.c ----------------------------------------------------------------------------------
 

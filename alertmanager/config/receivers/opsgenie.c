@@ -45,7 +45,7 @@ static bool check_responder(struct yaml_binder *b, const struct opsgenie_respond
 static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
     const struct opsgenie_conf *c = to;
-    if (!check_at_most_one(b, c->api_key, c->api_key_file, "api_key & api_key_file"))
+    if (!check_not_both(b, c->api_key, c->api_key_file, "api_key"))
         return false;
     for (size_t i = 0; i < c->responders.count; i++) {
         if (!check_responder(b, YAML_LIST_AT(&c->responders, struct opsgenie_responder, i)))

@@ -63,10 +63,8 @@ static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
     struct pagerduty_conf *c = to;
     if (c->routing_key.n + c->routing_key_file.n + c->service_key.n + c->service_key_file.n == 0)
         return yaml_fail(b, "missing service or routing key in PagerDuty config");
-    if (!check_at_most_one(b, c->routing_key, c->routing_key_file,
-                           "routing_key & routing_key_file") ||
-        !check_at_most_one(b, c->service_key, c->service_key_file,
-                           "service_key & service_key_file"))
+    if (!check_not_both(b, c->routing_key, c->routing_key_file, "routing_key") ||
+        !check_not_both(b, c->service_key, c->service_key_file, "service_key"))
         return false;
     if (c->source.n == 0)
         c->source = c->client;

@@ -18,9 +18,8 @@ static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
     const struct pushover_conf *c = to;
-    if (!check_exactly_one(b, c->user_key.n > 0, c->user_key_file.n > 0, "user_key",
-                           "user_key_file") ||
-        !check_exactly_one(b, c->token.n > 0, c->token_file.n > 0, "token", "token_file"))
+    if (!check_exactly_one(b, c->user_key.n > 0, c->user_key_file.n > 0, "user_key") ||
+        !check_exactly_one(b, c->token.n > 0, c->token_file.n > 0, "token"))
         return false;
     return !(c->html && c->monospace) ||
            yaml_fail(b, "at most one of monospace & html must be configured");

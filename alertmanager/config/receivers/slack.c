@@ -106,7 +106,7 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
     struct slack_conf *c = to;
     if (c->api_url.is_set && c->api_url_file.n)
         return yaml_fail(b, "at most one of api_url & api_url_file must be configured");
-    if (!check_at_most_one(b, c->app_token, c->app_token_file, "app_token & app_token_file"))
+    if (!check_not_both(b, c->app_token, c->app_token_file, "app_token"))
         return false;
     if (has_url(c) && has_token(c))
         return yaml_fail(b, "at most one of api_url/api_url_file & app_token/app_token_file must "

@@ -14,7 +14,7 @@ static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
     const struct telegram_conf *c = to;
-    if (!check_at_most_one(b, c->bot_token, c->bot_token_file, "bot_token & bot_token_file"))
+    if (!check_not_both(b, c->bot_token, c->bot_token_file, "bot_token"))
         return false;
     if (c->chat_id == 0 && c->chat_id_file.n == 0)
         return yaml_fail(b, "missing chat_id or chat_id_file on telegram_config");

@@ -24,7 +24,7 @@ bool inherit_url(struct yaml_binder *b, struct yaml_url *to, struct yaml_url glo
 
 static void report_repeated(struct yaml_binder *b, const struct yaml_member *m)
 {
-    yaml_problem(b, m->value, "key %.*s already set in map", STR(quoted(b->mem, m->key->text)));
+    yaml_problem(b, m->value, "key %s already set in map", quoted(b->mem, m->key->text));
 }
 
 static void check_inside(struct yaml_binder *b, const struct yaml_node *node)

@@ -34,7 +34,7 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
     const struct victorops_conf *c = to;
     if (c->routing_key.n == 0)
         return yaml_fail(b, "missing Routing key in VictorOps config");
-    return check_at_most_one(b, c->api_key, c->api_key_file, "api_key & api_key_file") &&
+    return check_not_both(b, c->api_key, c->api_key_file, "api_key") &&
            check_custom_fields(b, &c->custom_fields);
 }
 

@@ -73,7 +73,7 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
         return yaml_fail(b, "string_keys needs payload");
     if (c->max_body_bytes && c->max_body_bytes < BODY_BYTES_MIN)
         return yaml_fail(b, "max_body_bytes must be 0 or at least %d", BODY_BYTES_MIN);
-    return check_exactly_one(b, c->url.is_set, c->url_file.n > 0, "url", "url_file");
+    return check_exactly_one(b, c->url.is_set, c->url_file.n > 0, "url");
 }
 
 static const struct yaml_field FIELDS[] = {

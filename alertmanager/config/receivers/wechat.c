@@ -20,10 +20,9 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
     if (c->message_type.n == 0)
         c->message_type = S("text");
     if (!str_eq(c->message_type, S("text")) && !str_eq(c->message_type, S("markdown")))
-        return yaml_fail(b,
-                         "weChat message type %.*s does not match valid options ^(text|markdown)$",
-                         STR(quoted(b->mem, c->message_type)));
-    return check_at_most_one(b, c->api_secret, c->api_secret_file, "api_secret & api_secret_file");
+        return yaml_fail(b, "weChat message type %s does not match valid options ^(text|markdown)$",
+                         quoted(b->mem, c->message_type));
+    return check_not_both(b, c->api_secret, c->api_secret_file, "api_secret");
 }
 
 static bool inherit(struct yaml_binder *b, const struct config_global *g, void *conf)

@@ -12,7 +12,6 @@
 #define DATED_DAYS   367
 
 struct interval_facts { // about one named interval
-    const struct named_interval *named;
     bool has_dates;
     int day_count; // how far `timeline` goes; 0 until a search needs the timeline
     struct timeline timeline;
@@ -23,19 +22,13 @@ struct gap_search {
     struct timeline_options opt;
 };
 
-static bool is_about(const void *facts, const void *named)
-{
-    return ((const struct interval_facts *)facts)->named == named;
-}
-
 static struct interval_facts *facts_of(struct warner *w, const struct named_interval *named)
 {
     uint64_t hash = hash_mix(0, (uintptr_t)named);
-    struct interval_facts *facts = map_find(&w->intervals, hash, is_about, named);
+    struct interval_facts *facts = map_find(&w->intervals, hash, map_eq_any, NULL);
     if (facts)
         return facts;
     facts = arena_new(&w->mem, struct interval_facts);
-    facts->named = named;
     for (size_t i = 0; i < named->intervals.count; i++) {
         const struct time_interval *x = YAML_LIST_AT(&named->intervals, struct time_interval, i);
         facts->has_dates |= x->days_of_month.count + x->months.count + x->years.count > 0;
