@@ -211,10 +211,9 @@ bool args_alert(struct amtool *t, const struct span *span, str *ret, struct err 
 
 bool args_time(str text, struct gotime *ret, struct err *err)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     bool ok = gotime_parse(S("2006-01-02T15:04:05Z07:00"), text, &mem, ret, err);
     ret->zone = S(""); // The zone's name lives in `mem`, and only the offset is printed.
-    arena_done(&mem);
     return ok;
 }
 

@@ -31,7 +31,7 @@ void cell_put_time(struct buf *text, const struct output *o, const json *v, cons
 
 void cell_put_labels(struct buf *text, const struct output *o, const json *labels)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     size_t count = 0;
     str *items = arena_array(&mem, str, json_count(labels));
     json_each (v, labels) {
@@ -51,7 +51,6 @@ void cell_put_labels(struct buf *text, const struct output *o, const json *label
         cell_put_data(text, o, items[i]);
     }
     buf_put_c(text, '\t');
-    arena_done(&mem);
 }
 
 void buf_put_alert_labels(struct buf *text, const json *labels)
@@ -141,7 +140,7 @@ static int compare_times(const void *a, const void *b)
 
 void json_list_sort_by_time(struct json_list *list, const char *name)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct sort_item *items = arena_array(&mem, struct sort_item, list->count);
     for (size_t i = 0; i < list->count; i++) {
         const json *v = list->items[i];
@@ -151,7 +150,6 @@ void json_list_sort_by_time(struct json_list *list, const char *name)
         qsort(items, list->count, sizeof(*items), compare_times);
     for (size_t i = 0; i < list->count; i++)
         list->items[i] = items[i].value;
-    arena_done(&mem);
 }
 
 // ---- JSON --------------------------------------------------------------------------------------

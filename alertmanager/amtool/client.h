@@ -12,7 +12,6 @@
 #pragma once
 #include "alertmanager/amtool/amtool.h"
 #include "alertmanager/amtool/model.h"
-#include "base/env/env.h"
 
 enum client_op {
     CLIENT_GET_ALERTS,

@@ -81,7 +81,7 @@ static void check_templates(struct check *c, const struct str_list *patterns,
 
 static void check_rejected(struct check *c, str text, const struct err *why)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct config_options options = load_options(c->amtool);
     struct config_sources sources;
     config_sources_read(text, c->path, &options, &mem, &sources, NULL);
@@ -89,7 +89,6 @@ static void check_rejected(struct check *c, str text, const struct err *why)
     buf_printf(&c->amtool->out, "  FAILED: %.*s\n", STR(err_str(why)));
     check_templates(c, &patterns, &sources);
     c->failed++;
-    arena_done(&mem);
 }
 
 static void put_warnings(struct check *c, const struct config *config)

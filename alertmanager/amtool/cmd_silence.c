@@ -43,9 +43,8 @@ static struct json_list wanted_silences(struct amtool *t, const json *all)
 
 static void put_ids(struct buf *out, const struct json_list *silences)
 {
-    for (size_t i = 0; i < silences->count; i++) {
+    for (size_t i = 0; i < silences->count; i++)
         buf_printf(out, "%.*s\n", STR(member_text(silences->items[i], "id")));
-    }
 }
 
 static double overlay_digest_of(const json *peer)

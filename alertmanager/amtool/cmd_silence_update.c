@@ -89,9 +89,8 @@ bool cmd_silence_update(struct amtool *t, struct err *err)
     struct output o = output_of(t);
     if (!t->silence.is_quiet)
         output_silences(&t->out, &o, &updated);
-    for (size_t i = 0; t->silence.is_quiet && i < updated.count; i++) {
+    for (size_t i = 0; t->silence.is_quiet && i < updated.count; i++)
         buf_printf(&t->out, "%.*s\n", STR(member_text(updated.items[i], "id")));
-    }
     return updated.count == t->args.count ||
            err_set(err, ERR_INVALID, "couldn't update %zu out of %zu silences",
                    t->args.count - updated.count, t->args.count);

@@ -265,10 +265,9 @@ void output_status(struct buf *out, const struct output *o, const json *status)
         buf_put(out, member_text(info, INFOS[i]));
         buf_put_c(out, '\n');
     }
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     str uptime = model_time_text(model_time(member(status, "uptime")), &mem);
     buf_printf(out, "uptime %.*s\n", STR(uptime));
-    arena_done(&mem);
 }
 
 struct peer {
@@ -314,7 +313,7 @@ static int compare_peers(const void *a, const void *b)
 
 static void put_peers(struct buf *text, const struct output *o, const json *list)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     size_t count = 0;
     struct peer *peers = arena_array(&mem, struct peer, json_count(list));
     json_each (v, list) {
@@ -328,7 +327,6 @@ static void put_peers(struct buf *text, const struct output *o, const json *list
         cell_put(text, o, peers[i].name);
         buf_put_c(text, '\n');
     }
-    arena_done(&mem);
 }
 
 void output_cluster(struct buf *out, const struct output *o, const json *cluster)

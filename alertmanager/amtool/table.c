@@ -57,9 +57,8 @@ static void split(struct table *t, str text, struct arena *mem)
 
 static void write_cell(struct buf *out, str text)
 {
-    for (size_t i = 0; i < text.n; i++) {
+    for (size_t i = 0; i < text.n; i++)
         buf_put_c(out, (char)(is_tab(text.p[i]) ? ' ' : text.p[i]));
-    }
 }
 
 static void write_lines(struct table *t, size_t from, size_t to)
@@ -104,11 +103,10 @@ static void format_lines(struct table *t, size_t from, size_t to)
 
 static void put_page(struct buf *out, str text)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct table t = {.out = out};
     split(&t, text, &mem);
     format_lines(&t, 0, t.line_count + 1);
-    arena_done(&mem);
 }
 
 void table_put(struct buf *out, str text)

@@ -13,7 +13,8 @@ str reach_check_name(enum reach_check check)
 
 // ---- findings ----------------------------------------------------------------------------------
 
-bool reach_wants(const struct reach *r, const struct reach_rule *rule, enum reach_check check)
+static bool reach_wants(const struct reach *r, const struct reach_rule *rule,
+                        enum reach_check check)
 {
     for (str name, rest = rule->conf->lint_disabled; rest.n;) {
         str_cut(rest, ',', &name, &rest);

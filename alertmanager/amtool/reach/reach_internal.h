@@ -83,8 +83,6 @@ struct reach {
 
 // ---- reach.c -----------------------------------------------------------------------------------
 
-// Returns whether the check is enabled, both by the flags and by the rule's comments.
-bool reach_wants(const struct reach *r, const struct reach_rule *rule, enum reach_check check);
 // Returns the finding with this key, after adding the rule to it. A new finding has no node yet.
 struct reach_finding *reach_report(struct reach *r, enum reach_check check, str key,
                                    const struct reach_rule *rule);

@@ -8,10 +8,10 @@
 
 // ---- failures and errors -----------------------------------------------------------------------
 
-bool test_run_error(struct test_run *run, const struct yaml_node *node, const struct err *why)
+bool test_run_error(struct test_run *run, const struct yaml_node *node, str why)
 {
     run->result.has_failed = true;
-    return test_file_error(&run->report->errors, run->report->path, node->line, err_str(why));
+    return test_file_error(&run->report->errors, run->report->path, node->line, why);
 }
 
 const struct config_receiver *test_run_receiver(struct test_run *run, const struct yaml_node *node,
@@ -19,12 +19,11 @@ const struct config_receiver *test_run_receiver(struct test_run *run, const stru
 {
     const struct config *config = run->dry.opt.config;
     const struct config_receiver *receiver = config_find_receiver(config, name);
-    struct err why = ERR_INIT;
-    if (receiver)
-        return receiver;
-    err_set(&why, ERR_NOT_FOUND, "%.*s has no receiver \"%.*s\"", STR(config->path), STR(name));
-    test_run_error(run, node, &why);
-    return NULL;
+    if (!receiver)
+        test_run_error(run, node,
+                       arena_printf(&run->dry.mem, "%.*s has no receiver \"%.*s\"",
+                                    STR(config->path), STR(name)));
+    return receiver;
 }
 
 void test_run_fail(struct test_run *run, const struct test_failure *failure)
@@ -147,18 +146,14 @@ static void fail_alert(struct test_run *run, const struct case_alert *expected,
     test_run_fail(run, &f);
 }
 
-// Both lists must be sorted.
-static bool is_same_set(const struct str_list *a, const struct str_list *b)
+// Returns whether each name of `some` is in `all`.
+static bool has_all(struct str_list all, struct str_list some)
 {
-    size_t i = 0, k = 0;
-    while (i < a->count && k < b->count && str_eq(a->items[i], b->items[k])) {
-        str name = a->items[i];
-        while (i < a->count && str_eq(a->items[i], name))
-            i++;
-        while (k < b->count && str_eq(b->items[k], name))
-            k++;
+    for (size_t i = 0; i < some.count; i++) {
+        if (!str_list_has(all, some.items[i]))
+            return false;
     }
-    return i == a->count && k == b->count;
+    return true;
 }
 
 static void check_list(struct test_run *run, enum test_list list, const struct case_alert *expected,
@@ -173,13 +168,13 @@ static void check_list(struct test_run *run, enum test_list list, const struct c
     if (!are_known)
         return;
     if (!find_list(run, list, a, &found, &why)) {
-        test_run_error(run, key, &why);
+        test_run_error(run, key, err_str(&why));
         return;
     }
     struct test_failure f = {.key = test_list_key(list),
                              .expected = set_text(&wanted, &run->report->mem),
                              .actual = set_text(&found, &run->report->mem)};
-    if (!is_same_set(&wanted, &found))
+    if (!has_all(wanted, found) || !has_all(found, wanted))
         fail_alert(run, expected, a, f);
 }
 
@@ -239,7 +234,7 @@ static void run_test(struct test_run *run)
     for (size_t i = 0; i < run->test->alerts.count; i++) {
         if (!dry_run_add(&run->dry, &alerts[i].labels, &alerts[i].annotations, &why) ||
             !find_silence(run, &alerts[i], &run->dry.alerts.items[i], &why)) {
-            test_run_error(run, alerts[i].node, &why);
+            test_run_error(run, alerts[i].node, err_str(&why));
             return;
         }
     }

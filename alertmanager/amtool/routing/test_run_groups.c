@@ -63,14 +63,13 @@ static bool read_group(struct test_run *run, const struct case_group *g, struct 
     *ret = (struct expected_group){.written = g,
                                    .receiver = test_run_receiver(run, g->node, g->receiver)};
     for (size_t i = 0; i < g->members.count; i++) {
-        struct err why = ERR_INIT;
         const struct alert *a =
             select_alert(&run->dry, YAML_LIST_AT(&g->members, struct yaml_str_map, i));
-        if (!a || is_member(ret, a)) {
-            err_set(&why, ERR_INVALID, "these labels must select exactly one %salert of the test",
-                    a ? "further " : "");
-            return test_run_error(run, yaml_get(g->node, S("alerts"))->items[i], &why);
-        }
+        if (!a || is_member(ret, a))
+            return test_run_error(
+                run, yaml_get(g->node, S("alerts"))->items[i],
+                a ? S("these labels must select exactly one further alert of the test")
+                  : S("these labels must select exactly one alert of the test"));
         vec_push_in(&ret->members, &run->dry.mem, a);
     }
     return ret->receiver != NULL;
@@ -229,7 +228,7 @@ static void check_text(struct test_run *run, const struct expected_group *e,
     str text;
     if ((t->field.n && !dry_run_find_field(e->receiver, t->field, &run->dry.mem, &source, &why)) ||
         !dry_run_render(&run->dry, e->pair, source, &text, &why)) {
-        test_run_error(run, t->node, &why);
+        test_run_error(run, t->node, err_str(&why));
         return;
     }
     if (t->has_equals && !str_eq(text, t->equals))

@@ -13,7 +13,7 @@ struct test_run {
 };
 
 // Records a mistake in the test. Returns false.
-bool test_run_error(struct test_run *run, const struct yaml_node *node, const struct err *why);
+bool test_run_error(struct test_run *run, const struct yaml_node *node, str why);
 // Returns NULL, after recording an error, if the configuration has no such receiver.
 const struct config_receiver *test_run_receiver(struct test_run *run, const struct yaml_node *node,
                                                 str name);
