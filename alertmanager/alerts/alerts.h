@@ -19,7 +19,6 @@
 #include "alertmanager/alerts/slow_senders.h"
 #include "alertmanager/states/alert_log.h"
 #include "base/core/list.h"
-#include "base/core/map.h"
 #include "base/env/env.h"
 
 struct alerts;

@@ -2,7 +2,7 @@
 // api.h: the HTTP API, version 2.
 //
 // Files: api.c (operations, responses), api_media.c (media types of a request), api_decode.c and
-// api_values.c (bodies, with Go's JSON rules and error texts), api_query.c (parameters), api_json.c
+// api_values.c (bodies, whose types schema.c checks), api_query.c (parameters), api_json.c
 // (objects), api_post.c (posting alerts), api_alerts.c and api_groups.c (listing alerts),
 // api_silences.c, api_status.c, api_decisions.c, api_why.c, api_receiver_test.c, api_acks.c,
 // api_history.c.
@@ -13,7 +13,6 @@
 #include "alertmanager/api/web.h"
 #include "base/text/json/json.h"
 #include "base/text/json/json_writer.h"
-#include "base/text/regex/regex.h"
 #include "base/text/web/url.h"
 #include "notify/json_members.h"
 

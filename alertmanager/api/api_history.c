@@ -168,11 +168,10 @@ static void put_time(struct json_writer *w, const char *key, time_ns time)
 // Takes the labels of an event. Returns NULL if the alert store does not have that alert.
 static const struct alert *find_stored(struct am *am, str labels, struct arena *mem)
 {
-    struct buf list = {.mem = mem};
+    VEC(struct label) list = {0};
     for (struct label l; history_labels_next(&labels, &l);)
-        buf_put(&list, str_from(&l, sizeof(l)));
-    const struct labels *found =
-        labels_find(&am->labels, (struct label *)list.p, list.n / sizeof(struct label));
+        vec_push_in(&list, mem, l);
+    const struct labels *found = labels_find(&am->labels, list.items, list.count);
     return found ? alerts_find(am->alerts, found) : NULL;
 }
 

@@ -59,7 +59,7 @@ static bool is_plain_uri(str s, str origin)
 
 bool api_uri_is_valid(str text, str *last_origin)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct url url;
     if (is_plain_uri(text, *last_origin))
         return true;
@@ -72,6 +72,5 @@ bool api_uri_is_valid(str text, str *last_origin)
     str_cut(text, '#', &before, &fragment);
     bool ok =
         url_parse(before, &mem, &url, NULL) && (url.scheme.n || (before.n && before.p[0] == '/'));
-    arena_done(&mem);
     return ok;
 }

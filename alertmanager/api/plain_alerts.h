@@ -2,7 +2,7 @@
 // plain_alerts.h: a fast one-pass decoder for posted alerts in the form that senders usually write.
 //
 // It gives up on anything invalid or unusual: keys in another case or repeated, values of another
-// type, loose times. api_decode.c then decodes the body again, with Go's rules and error texts.
+// type, loose times. api_decode.c then decodes the body again, and reports any error.
 #pragma once
 #include "alertmanager/api/api.h"
 

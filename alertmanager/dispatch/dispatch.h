@@ -18,7 +18,6 @@
 // Thread: core. Memory: 8 bytes per alert and about 36 per group that it is in; 500 per group. At
 // most DISPATCH_FLUSHES_PER_ITERATION flushes start per event loop iteration.
 #pragma once
-#include "alertmanager/alerts/alerts.h"
 #include "alertmanager/config/config.h"
 #include "alertmanager/config/route.h"
 #include "alertmanager/dispatch/marker.h"

@@ -13,7 +13,6 @@
 // flush sees an alert without the one that inhibits it. No page waits for a shadow.
 #pragma once
 #include "alertmanager/dispatch/inhibit.h"
-#include "alertmanager/states/silence.h"
 #include "base/env/outlet.h"
 #include "notify/delivery/pipeline.h"
 

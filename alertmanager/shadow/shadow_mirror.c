@@ -101,10 +101,6 @@ static void mirror_silence(struct shadow *s, const json *v, struct arena *mem)
                         known ? str_c(known->inert_why) : S("not stored"));
 }
 
-static void ignore_result(UNUSED void *owner, UNUSED const struct err *err)
-{
-}
-
 void shadow_mirror_silences(struct shadow *s, str list)
 {
     defer(arena_done) struct arena mem = {0};
@@ -122,7 +118,7 @@ void shadow_mirror_silences(struct shadow *s, str list)
     struct map_walk walk = {0};
     for (const struct silence *x; (x = silences_walk(s->server.silences, &walk, &(str){0}));) {
         if (x->ends_at > env_now(s->env) && !map_find(&listed, xxh64(x->id), map_eq_any, NULL))
-            silences_expire(s->server.silences, arena_str(&mem, x->id), ignore_result, s, NULL);
+            silences_expire(s->server.silences, arena_str(&mem, x->id), NULL, NULL, NULL);
     }
 }
 
@@ -267,23 +263,15 @@ static void read_status(struct mirrored *m, const json *v, struct arena *mem)
     vec_done(&receivers);
 }
 
-static struct label *pairs_of(const struct labels *labels, struct arena *mem)
-{
-    struct label *all = arena_array(mem, struct label, labels->count + 1);
-    for (size_t i = 0; i < labels->count; i++)
-        all[i] = (struct label){labels_name_at(labels, i), labels_value_at(labels, i)};
-    return all;
-}
-
 static void resolve(struct shadow *s, const struct alert *a, struct arena *mem)
 {
     time_ns now = env_now(s->env);
     if (!a || alert_is_resolved(a, now))
         return;
     struct alert_draft d = {
-        .labels = pairs_of(a->labels, mem),
+        .labels = (struct label *)label_view_of(a->labels, mem).items,
         .label_count = a->labels->count,
-        .annotations = pairs_of(a->annotations, mem),
+        .annotations = (struct label *)label_view_of(a->annotations, mem).items,
         .annotation_count = a->annotations->count,
         .starts_at.t = MIN(a->starts_at.t, now),
         .ends_at.t = now,

@@ -187,8 +187,8 @@ const struct silence *silences_set(struct silences *s, const struct silence_inpu
 
 // Expires a silence at once, regardless of limits and of the disk. on_done is called when the write
 // has ended, never with an error, and also if the silence had already expired.
-// If this returns false, on_done is not called. Errors: ERR_NOT_FOUND "silence not found", and
-// ERR_INVALID for a configured silence.
+// on_done may be NULL, and is not called if this returns false. Errors: ERR_NOT_FOUND "silence not
+// found", and ERR_INVALID for a configured silence.
 bool silences_expire(struct silences *s, str id, file_done_fn *on_done, void *owner,
                      struct err *err);
 // Cancels the pending on_done callbacks to `owner`. The changes that it has requested are still

@@ -80,14 +80,13 @@ void silences_sort_for_list(const struct silence **items, size_t count, time_ns 
 {
     if (count < 2)
         return;
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct listed *listed = arena_array(&mem, struct listed, count);
     for (size_t i = 0; i < count; i++)
         listed[i] = (struct listed){items[i], silence_state(items[i], now), i};
     qsort(listed, count, sizeof(*listed), listed_cmp);
     for (size_t i = 0; i < count; i++)
         items[i] = listed[i].silence;
-    arena_done(&mem);
 }
 
 // ---- updates in place ---------------------------------------------------------------------------

@@ -4,7 +4,6 @@
 // Health problems and metrics iterate over AM_STORES. The program
 // does not start without the notification log and the silences; it runs without any of the others.
 #pragma once
-#include "alertmanager/states/alert_log.h"
 #include "alertmanager/wiring/ledger_file.h"
 #include "alertmanager/wiring/nflog_adapter.h"
 

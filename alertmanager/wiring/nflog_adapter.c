@@ -26,9 +26,8 @@ static void find_memos(struct nflog_adapter *a, const struct nflog_entry *e,
     size_t count = nflog_entry_data(e, &a->scratch, &data);
     struct notify_memo *memos = arena_array(&a->scratch, struct notify_memo, count + 1);
     ret->memos = memos;
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count; i++)
         memos[ret->memo_count++] = (struct notify_memo){data[i].name, data[i].value};
-    }
 }
 
 struct notify_log_key nflog_adapter_key(const struct nflog_entry *e)

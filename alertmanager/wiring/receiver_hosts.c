@@ -27,11 +27,8 @@ static void add_name(struct receiver_hosts *h, str name)
     struct addr ip;
     if (name.n == 0 || addr_parse_ip(name, &ip) || h->count == RECEIVER_HOSTS_MAX)
         return;
-    for (size_t i = 0; i < h->count; i++) {
-        if (str_eq(h->names[i], name))
-            return;
-    }
-    h->names[h->count++] = arena_str(&h->mem, name);
+    if (!str_list_has((struct str_list){h->names, h->count}, name))
+        h->names[h->count++] = arena_str(&h->mem, name);
 }
 
 // Adds the URL's host to the names to look up. Only the text before the first template action is

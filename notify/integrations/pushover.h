@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // pushover.h: sends a message as the query parameters of a POST without a body (pushover.net/api).
 #pragma once
-#include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"
 
 #define PUSHOVER_URL "https://api.pushover.net/1/messages.json"

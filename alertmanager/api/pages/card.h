@@ -9,7 +9,6 @@
 // Thread: core. Memory: CARD_BYTES, plus CARD_BYTES_PER_ALERT for each alert.
 #pragma once
 #include "alertmanager/api/pages/breakdown.h"
-#include "alertmanager/api/pages/pages.h"
 #include "base/core/heap.h"
 #include "base/core/vec.h"
 #include "base/model/severity.h"

@@ -30,7 +30,6 @@
 #pragma once
 #include "alertmanager/dispatch/dispatch.h"
 #include "alertmanager/dispatch/dispatch_memory.h"
-#include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/invariant.h"
 #include "base/model/labels_map.h"

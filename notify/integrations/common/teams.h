@@ -7,7 +7,6 @@
 // A connector responds 200 even if Teams did not accept the message, and says so in the body:
 // https://learn.microsoft.com/en-us/microsoftteams/platform/webhooks-and-connectors/how-to/connectors-using.
 #pragma once
-#include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/attempt.h"
 
 struct teams_message {

@@ -127,7 +127,9 @@ static void failures_name_their_cause(void **state)
         {"history", {404, "404 page not found"}, "this Alertmanager has no history"},
         {"history summary", {404, "\"it is disabled\""}, "it is disabled"},
         {"history", {502, "<title>Bad Gateway</title>"}, "[GET /history] getHistory (status 502)"},
-        {"history", {200, "{\"events\":[{\"time\":1}]}"}, "events: time: expected a string"},
+        {"history",
+         {200, "{\"events\":[{\"time\":1}]}"},
+         "invalid response to GET /history: events: time: expected a string"},
         {"history --from=2am", {0}, "invalid --from \"2am\": expected a time"},
         {"history --from=1h --to=2h", {0}, "--from must be before --to"},
     };
