@@ -23,48 +23,43 @@ struct operation {
 };
 
 static const struct operation OPERATIONS[] = {
-    [CLIENT_GET_ALERTS] = {"GET", "/alerts", "getAlerts", &MODEL_ALERT, true,
+    [CLIENT_GET_ALERTS] = {"GET", "/alerts", "getAlerts", MODEL_ALERT, true,
                            .failures = {{400, true}, {500, true}}},
     [CLIENT_POST_ALERTS] = {"POST", "/alerts", "postAlerts", NULL, false,
                             .failures = {{400, true}, {500, true}}},
-    [CLIENT_GET_SILENCES] = {"GET", "/silences", "getSilences", &MODEL_SILENCE, true,
+    [CLIENT_GET_SILENCES] = {"GET", "/silences", "getSilences", MODEL_SILENCE, true,
                              .failures = {{400, true}, {500, true}}},
-    [CLIENT_POST_SILENCES] = {"POST", "/silences", "postSilences", &MODEL_SILENCE_ID, false,
+    [CLIENT_POST_SILENCES] = {"POST", "/silences", "postSilences", MODEL_SILENCE_ID, false,
                               .failures = {{400, true}, {404, true}}},
-    [CLIENT_GET_SILENCE] = {"GET", "/silence/{silenceID}", "getSilence", &MODEL_SILENCE, false,
+    [CLIENT_GET_SILENCE] = {"GET", "/silence/{silenceID}", "getSilence", MODEL_SILENCE, false,
                             .failures = {{404, false}, {500, true}}},
     [CLIENT_DELETE_SILENCE] = {"DELETE", "/silence/{silenceID}", "deleteSilence", NULL, false,
                                .failures = {{404, false}, {500, true}}},
-    [CLIENT_GET_STATUS] = {"GET", "/status", "getStatus", &MODEL_STATUS, false, .failures = {{0}}},
-    [CLIENT_GET_DECISIONS] = {"GET", "/decisions", "getDecisions", &MODEL_DECIDED, true,
+    [CLIENT_GET_STATUS] = {"GET", "/status", "getStatus", MODEL_STATUS, false, .failures = {{0}}},
+    [CLIENT_GET_DECISIONS] = {"GET", "/decisions", "getDecisions", MODEL_DECIDED, true,
                               .failures = {{400, true}, {404, false}}},
-    [CLIENT_GET_WHY] = {"GET", "/why", "getWhy", &MODEL_WHY, .feature = "answers for alerts"},
-    [CLIENT_GET_SHADOW] = {"GET", "/shadow", "getShadowReport", &MODEL_SHADOW,
+    [CLIENT_GET_WHY] = {"GET", "/why", "getWhy", MODEL_WHY, .feature = "answers for alerts"},
+    [CLIENT_GET_SHADOW] = {"GET", "/shadow", "getShadowReport", MODEL_SHADOW,
                            .feature = "shadow mode"},
-    [CLIENT_POST_SHADOW] = {"POST", "/shadow", "postShadowEvents", &MODEL_SHADOW,
+    [CLIENT_POST_SHADOW] = {"POST", "/shadow", "postShadowEvents", MODEL_SHADOW,
                             .feature = "shadow mode"},
-    [CLIENT_TEST_RECEIVER] = {"POST", "/receivers/test", "testReceiver", &MODEL_TRIAL, true,
+    [CLIENT_TEST_RECEIVER] = {"POST", "/receivers/test", "testReceiver", MODEL_TRIAL, true,
                               .failures = {{400, true}, {503, true}}},
-    [CLIENT_GET_ACKS] = {"GET", "/acknowledgements", "getAcknowledgements", &MODEL_ACK, true,
+    [CLIENT_GET_ACKS] = {"GET", "/acknowledgements", "getAcknowledgements", MODEL_ACK, true,
                          .feature = "acknowledgements"},
-    [CLIENT_POST_ACKS] = {"POST", "/acknowledgements", "postAcknowledgements", &MODEL_ACK_RESULT,
+    [CLIENT_POST_ACKS] = {"POST", "/acknowledgements", "postAcknowledgements", MODEL_ACK_RESULT,
                           .feature = "acknowledgements"},
     [CLIENT_DELETE_ACK] = {"DELETE", "/acknowledgement/{id}", "deleteAcknowledgement",
                            .feature = "acknowledgements"},
-    [CLIENT_GET_HISTORY] = {"GET", "/history", "getHistory", &MODEL_HISTORY_PAGE,
+    [CLIENT_GET_HISTORY] = {"GET", "/history", "getHistory", MODEL_HISTORY_PAGE,
                             .feature = "history"},
-    [CLIENT_GET_SUMMARY] = {"GET", "/history/summary", "getHistorySummary", &MODEL_HISTORY_SUMMARY,
+    [CLIENT_GET_SUMMARY] = {"GET", "/history/summary", "getHistorySummary", MODEL_HISTORY_SUMMARY,
                             .feature = "history"},
-    [CLIENT_GET_PAST_ALERTS] = {"GET", "/history/alerts", "getHistoryAlerts", &MODEL_HISTORY_ALERTS,
+    [CLIENT_GET_PAST_ALERTS] = {"GET", "/history/alerts", "getHistoryAlerts", MODEL_HISTORY_ALERTS,
                                 .feature = "history"},
-    [CLIENT_GET_MEMBERS] = {"GET", "/pages/members", "getMembers", &MODEL_MEMBERS,
+    [CLIENT_GET_MEMBERS] = {"GET", "/pages/members", "getMembers", MODEL_MEMBERS,
                             .feature = "comparison of peers"},
 };
-
-static const char *status_name(int status)
-{
-    return status == 400 ? "BadRequest" : status == 404 ? "NotFound" : "InternalServerError";
-}
 
 // ---- responses ----------------------------------------------------------------------------------
 
@@ -78,20 +73,14 @@ static bool read_json(struct client_call *call, str body, const json **ret)
     return *ret != NULL;
 }
 
-enum media { MEDIA_JSON, MEDIA_TEXT };
-
-static bool find_media(struct client_call *call, const struct http_response *r, enum media *ret)
+static bool find_media(struct client_call *call, const struct http_response *r, bool *ret_is_text)
 {
     str header = http_header_find(r->headers, r->header_count, S("Content-Type")), type, rest;
     str_cut(header, ';', &type, &rest);
     type = str_trim(type);
-    if (type.n == 0 || str_eq_nocase(type, JSON_TYPE))
-        *ret = MEDIA_JSON;
-    else if (str_eq_nocase(type, S("text/plain")) || str_eq_nocase(type, S("text/html")))
-        *ret = MEDIA_TEXT;
-    else
-        return err_set(&call->err, ERR_INVALID, "no consumer: \"%.*s\"", STR(header));
-    return true;
+    *ret_is_text = str_eq_nocase(type, S("text/plain")) || str_eq_nocase(type, S("text/html"));
+    return *ret_is_text || type.n == 0 || str_eq_nocase(type, JSON_TYPE) ||
+           err_set(&call->err, ERR_INVALID, "no consumer: \"%.*s\"", STR(header));
 }
 
 // Extracts the error message from a body: the API's JSON, a proxy's HTML page, or plain text.
@@ -120,6 +109,11 @@ static void add_reason(struct client_call *call, const struct http_response *r)
                 arena_c(call->mem, err_str(&call->err)), STR(reason));
 }
 
+static const char *status_name(int status)
+{
+    return status == 400 ? "BadRequest" : status == 404 ? "NotFound" : "InternalServerError";
+}
+
 // Sets call->err for a declared failure. Returns false if the error does not include the body.
 static bool read_failure(struct client_call *call, const struct http_response *r,
                          const struct operation *op, const struct failure *f)
@@ -127,20 +121,14 @@ static bool read_failure(struct client_call *call, const struct http_response *r
     defer(buf_done) struct buf text = {.max = ERR_TEXT_BYTES};
     if (f->has_text) {
         const json *v = NULL;
-        enum media media = MEDIA_JSON;
-        if (!find_media(call, r, &media) || (media == MEDIA_JSON && !read_json(call, r->body, &v)))
+        bool is_text;
+        if (!find_media(call, r, &is_text) || (!is_text && !read_json(call, r->body, &v)))
             return false;
-        if (!json_is_null(v) && !json_is_string(v)) {
-            err_set(&call->err, ERR_INVALID,
-                    "json: cannot unmarshal %s into Go value of type string",
-                    json_is_object(v)  ? "object"
-                    : json_is_array(v) ? "array"
-                    : json_is_bool(v)  ? "bool"
-                                       : "number");
-            return false;
-        }
+        if (!json_is_null(v) && !json_is_string(v))
+            return err_set(&call->err, ERR_INVALID, "the body of status %d is not a JSON string",
+                           r->status);
         buf_put_c(&text, ' ');
-        buf_put_json_str(&text, JSON_ESCAPE_HTML, media == MEDIA_TEXT ? r->body : json_str(v));
+        buf_put_json_str(&text, JSON_ESCAPE_HTML, is_text ? r->body : json_str(v));
     }
     enum err_code code = r->status == 404 ? ERR_NOT_FOUND : ERR_INVALID;
     err_set(&call->err, code, "[%s %s][%d] %s%s%.*s", op->method, op->path, r->status, op->name,
@@ -174,19 +162,20 @@ static bool read_feature_failure(struct client_call *call, const struct http_res
 static void read_success(struct client_call *call, const struct http_response *r,
                          const struct operation *op)
 {
-    enum media media = MEDIA_JSON;
-    if (!op->model || !find_media(call, r, &media))
+    bool is_text;
+    if (!op->model || !find_media(call, r, &is_text))
         return;
-    if (media == MEDIA_TEXT) {
+    if (is_text) {
         err_set(&call->err, ERR_INVALID, "%s %s was answered with a text, not with JSON",
                 op->method, op->path);
         return;
     }
     const json *v;
-    if (!read_json(call, r->body, &v) || !(op->is_list ? model_check_list(op->model, v, &call->err)
-                                                       : model_check(op->model, v, &call->err)))
+    if (!read_json(call, r->body, &v))
         return;
-    if (!op->is_list && json_is_null(v))
+    if (!(op->is_list ? model_check_list : model_check)(op->model, v, &call->err))
+        err_wrap(&call->err, "invalid response to %s %s", op->method, op->path);
+    else if (!op->is_list && json_is_null(v))
         err_set(&call->err, ERR_INVALID, "%s %s was answered with nothing", op->method, op->path);
     else
         call->value = v;
@@ -238,12 +227,10 @@ static str make_url(const struct client_call *call)
     struct buf url = {.mem = call->mem};
     str before, after;
     buf_put(&url, call->client->base);
-    if (str_cut(str_c(OPERATIONS[call->op].path), '{', &before, &after)) {
-        buf_put(&url, before);
+    bool has_id = str_cut(str_c(OPERATIONS[call->op].path), '{', &before, &after);
+    buf_put(&url, before);
+    if (has_id)
         buf_put_path_escaped(&url, call->id);
-    } else {
-        buf_put(&url, before);
-    }
     if (call->query.count) {
         buf_put_c(&url, '?');
         buf_put_params(&url, &call->query);

@@ -5,6 +5,7 @@
 #include "alertmanager/amtool/output.h"
 #include "alertmanager/amtool/route_tree.h"
 #include "alertmanager/config/diff/route_report.h"
+#include "notify/json_members.h"
 
 bool cmd_cluster_show(struct amtool *t, struct err *err)
 {
@@ -12,7 +13,7 @@ bool cmd_cluster_show(struct amtool *t, struct err *err)
     struct output o = output_of(t);
     if (!load_status(t, &status, err))
         return false;
-    output_cluster(&t->out, &o, json_get_nocase(status, S("cluster")));
+    output_cluster(&t->out, &o, member(status, "cluster"));
     return true;
 }
 
@@ -35,7 +36,7 @@ bool cmd_routes_show(struct amtool *t, struct err *err)
     if (!config)
         return false;
     buf_put(&t->out, S("Routing tree:\n"));
-    route_tree_put(&t->out, config->route);
+    route_tree_put(&t->out, config->route, NULL);
     buf_put_c(&t->out, '\n');
     return true;
 }
@@ -71,8 +72,7 @@ static bool test_routes_json(struct amtool *t, const struct config *config,
     route_match_with_fallbacks(config->route, labels, &routes);
     t->style = STYLE_TEXT;
     json_object_begin(&w);
-    json_put_key(&w, S("labels"));
-    json_put_labels(&w, labels);
+    json_member_labels(&w, "labels", labels);
     json_member_array(&w, "receivers");
     for (size_t i = 0; i < routes.count && !routes.items[i]->primary; i++)
         json_put_str(&w, routes.items[i]->receiver->name);
@@ -90,7 +90,7 @@ static bool test_routes(struct amtool *t, const struct config *config, const str
     defer(buf_done) struct buf receivers = {0};
     if (t->routes.with_tree) {
         buf_put(&t->out, S("Matching routes:\n"));
-        route_tree_put_matching(&t->out, config->route, labels);
+        route_tree_put(&t->out, config->route, labels);
         buf_put(&t->out, S("\n\n"));
     }
     put_receivers(config->route, labels, &receivers);

@@ -6,7 +6,6 @@
 #include "alertmanager/amtool/table.h"
 #include "alertmanager/config/overlay_silence.h"
 #include "base/core/hostport.h"
-#include "base/env/env.h"
 #include "base/model/matcher.h"
 #include "base/model/severity.h"
 
@@ -63,8 +62,7 @@ static void put_json_list(struct buf *out, const struct model *m, const struct j
 
 static void put_json(struct buf *out, const struct model *m, const json *v)
 {
-    struct json_writer w = {.out = out};
-    model_put(&w, m, v, NULL, 0);
+    model_put(&(struct json_writer){.out = out}, m, v, NULL, 0);
     buf_put_c(out, '\n');
 }
 
@@ -102,7 +100,7 @@ static void put_alert_row(struct buf *text, const struct output *o, const json *
 void output_alerts(struct buf *out, const struct output *o, struct json_list *alerts)
 {
     if (o->kind == OUTPUT_JSON) {
-        put_json_list(out, &MODEL_ALERT, alerts);
+        put_json_list(out, MODEL_ALERT, alerts);
         return;
     }
     defer(buf_done) struct buf text = {0};
@@ -157,7 +155,7 @@ static void put_silence_row(struct buf *text, const struct output *o, const json
 void output_silences(struct buf *out, const struct output *o, struct json_list *silences)
 {
     if (o->kind == OUTPUT_JSON) {
-        put_json_list(out, &MODEL_SILENCE, silences);
+        put_json_list(out, MODEL_SILENCE, silences);
         return;
     }
     defer(buf_done) struct buf text = {0};
@@ -196,7 +194,7 @@ static void put_decision_row(struct buf *text, const struct output *o, const jso
 void output_decisions(struct buf *out, const struct output *o, const struct json_list *groups)
 {
     if (o->kind == OUTPUT_JSON) {
-        put_json_list(out, &MODEL_DECIDED, groups);
+        put_json_list(out, MODEL_DECIDED, groups);
         return;
     }
     defer(buf_done) struct buf text = {0};
@@ -236,7 +234,7 @@ static void put_trial_row(struct buf *text, const struct output *o, const json *
 void output_trials(struct buf *out, const struct output *o, const struct json_list *trials)
 {
     if (o->kind == OUTPUT_JSON) {
-        put_json_list(out, &MODEL_TRIAL, trials);
+        put_json_list(out, MODEL_TRIAL, trials);
         return;
     }
     defer(buf_done) struct buf text = {0};
@@ -254,7 +252,7 @@ void output_status(struct buf *out, const struct output *o, const json *status)
     static const char *const INFOS[] = {"buildUser", "goVersion", "revision",
                                         "version",   "branch",    "buildDate"};
     if (o->kind == OUTPUT_JSON) {
-        put_json(out, &MODEL_STATUS, status);
+        put_json(out, MODEL_STATUS, status);
         return;
     }
     buf_put(out, member_text(member(status, "config"), "original"));
@@ -267,10 +265,9 @@ void output_status(struct buf *out, const struct output *o, const json *status)
         buf_put(out, member_text(info, INFOS[i]));
         buf_put_c(out, '\n');
     }
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     str uptime = model_time_text(model_time(member(status, "uptime")), &mem);
     buf_printf(out, "uptime %.*s\n", STR(uptime));
-    arena_done(&mem);
 }
 
 struct peer {
@@ -316,7 +313,7 @@ static int compare_peers(const void *a, const void *b)
 
 static void put_peers(struct buf *text, const struct output *o, const json *list)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     size_t count = 0;
     struct peer *peers = arena_array(&mem, struct peer, json_count(list));
     json_each (v, list) {
@@ -330,13 +327,12 @@ static void put_peers(struct buf *text, const struct output *o, const json *list
         cell_put(text, o, peers[i].name);
         buf_put_c(text, '\n');
     }
-    arena_done(&mem);
 }
 
 void output_cluster(struct buf *out, const struct output *o, const json *cluster)
 {
     if (o->kind == OUTPUT_JSON) {
-        put_json(out, &MODEL_CLUSTER, cluster);
+        put_json(out, MODEL_CLUSTER, cluster);
         return;
     }
     defer(buf_done) struct buf text = {0};

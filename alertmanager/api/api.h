@@ -2,7 +2,7 @@
 // api.h: the HTTP API, version 2.
 //
 // Files: api.c (operations, responses), api_media.c (media types of a request), api_decode.c and
-// api_values.c (bodies, with Go's JSON rules and error texts), api_query.c (parameters), api_json.c
+// api_values.c (bodies, whose types schema.c checks), api_query.c (parameters), api_json.c
 // (objects), api_post.c (posting alerts), api_alerts.c and api_groups.c (listing alerts),
 // api_silences.c, api_status.c, api_decisions.c, api_why.c, api_receiver_test.c, api_acks.c,
 // api_history.c.
@@ -13,8 +13,8 @@
 #include "alertmanager/api/web.h"
 #include "base/text/json/json.h"
 #include "base/text/json/json_writer.h"
-#include "base/text/regex/regex.h"
 #include "base/text/web/url.h"
+#include "notify/json_members.h"
 
 #define API_WORKER_BODY_BYTES   ((size_t)128 << 10) // a longer body is decoded by a worker
 #define API_DECODING_BYTES_FREE ((size_t)2 << 20)
@@ -62,6 +62,10 @@ void api_serve(struct web_request *r); // serves a path below /api/v2/
 
 // `body` includes the final newline.
 void api_reply_json(struct web_request *r, int status, str body);
+// Returns a writer for a body in the request's arena. api_reply_written adds a newline and sends
+// it.
+struct json_writer api_writer(struct web_request *r);
+void api_reply_written(struct web_request *r, int status, struct json_writer *w);
 // A JSON array that is encoded in pieces, as the client reads it. The first piece is encoded at
 // once, so a short list is sent whole. Embed it in its owner, set the first three members and zero
 // the rest.
@@ -191,14 +195,13 @@ bool api_query_has_status(const struct api_query *q, const struct api_alert_stat
 void json_put_api_alert(struct json_writer *w, struct am *am, const struct alert *a,
                         const struct config_receiver *const *receivers, size_t receiver_count,
                         const struct api_alert_status *status);
-void json_put_strs(struct json_writer *w, const str *items, size_t count);
-void json_put_fingerprint(struct json_writer *w, uint64_t fingerprint);
+// Writes a fingerprint or another hash as 16 hexadecimal digits.
+void json_member_fingerprint(struct json_writer *w, const char *key, uint64_t fingerprint);
 void json_put_ack_members(struct json_writer *w, const struct ack *ack); // into an open object
 void json_put_silence(struct json_writer *w, const struct silence *s, time_ns now);
 // Writes nothing unless `s`, which may be NULL, is a silence of the overlay.
 void json_member_overlay(struct json_writer *w, const struct silence *s);
 void json_put_decided(struct json_writer *w, struct cluster *cluster, const struct decided *d);
-void json_put_str_map(struct json_writer *w, const struct yaml_str_map *map);
 
 // ---- acknowledgements (api_acks.c) -------------------------------------------------------------
 
@@ -237,3 +240,15 @@ void api_get_link_resolutions(struct web_request *r, str id);
 void api_get_history(struct web_request *r, str id);
 void api_get_history_alerts(struct web_request *r, str id);
 void api_get_history_summary(struct web_request *r, str id);
+
+// A list that is written while a map is walked.
+struct api_map_list {
+    struct am *am;
+    struct api_query query;
+    struct map_walk walk;
+    struct api_list response;
+};
+
+// Reads the request's query, and responds with the list. The owner of `put` is an api_map_list.
+void api_reply_map_list(struct web_request *r,
+                        bool (*put)(void *owner, struct json_writer *w, size_t full));

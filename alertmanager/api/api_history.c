@@ -161,19 +161,17 @@ static bool read_csv_table(const struct url_params *p, struct history_call *c, s
 
 static void put_time(struct json_writer *w, const char *key, time_ns time)
 {
-    if (time == 0)
-        return;
-    json_member_time(w, key, time, 0);
+    if (time != 0)
+        json_member_time(w, key, time, 0);
 }
 
 // Takes the labels of an event. Returns NULL if the alert store does not have that alert.
 static const struct alert *find_stored(struct am *am, str labels, struct arena *mem)
 {
-    struct buf list = {.mem = mem};
+    VEC(struct label) list = {0};
     for (struct label l; history_labels_next(&labels, &l);)
-        buf_put(&list, str_from(&l, sizeof(l)));
-    const struct labels *found =
-        labels_find(&am->labels, (struct label *)list.p, list.n / sizeof(struct label));
+        vec_push_in(&list, mem, l);
+    const struct labels *found = labels_find(&am->labels, list.items, list.count);
     return found ? alerts_find(am->alerts, found) : NULL;
 }
 
@@ -202,8 +200,7 @@ static void put_members(struct json_writer *w, const struct history_item *item,
     json_member_array(w, "alerts");
     for (size_t i = 0; i < HISTORY_MEMBERS_SHOWN && history_members_next(&members, &m); i++) {
         json_object_begin(w);
-        json_put_key(w, S("fingerprint"));
-        json_put_fingerprint(w, m.fingerprint);
+        json_member_fingerprint(w, "fingerprint", m.fingerprint);
         json_member_str(w, "status", m.is_resolved ? S("resolved") : S("firing"));
         if (item->member_labels[i].n > 0) {
             json_put_key(w, S("labels"));
@@ -235,8 +232,7 @@ static void put_item(struct json_writer *w, struct web_request *r, const struct 
         put_time(w, OTHER_TIME_KEYS[e.kind], e.other_time);
     put_time(w, "deliveredAt", item->delivered_at);
     if (history_kind_is_of_alert(e.kind)) {
-        json_put_key(w, S("fingerprint"));
-        json_put_fingerprint(w, e.subject);
+        json_member_fingerprint(w, "fingerprint", e.subject);
         put_place(w, places);
     }
     if (e.members.n > 0)
@@ -334,15 +330,13 @@ static void respond(void *owner)
 {
     struct history_call *c = owner;
     struct web_request *r = c->r;
-    defer(buf_done) struct buf body = {0};
-    struct json_writer w = {.out = &body, .escape = JSON_ESCAPE_GO};
+    struct json_writer w = api_writer(r);
     json_object_begin(&w);
     c->put(&w, c);
     put_status(&w, r);
     json_object_end(&w);
-    buf_put_c(&body, '\n');
     call_free(c);
-    api_reply_json(r, 200, buf_str(&body));
+    api_reply_written(r, 200, &w);
 }
 
 static void add_firing(void *owner, struct alert *a, time_ns now)
@@ -504,8 +498,7 @@ static void put_resolutions(struct json_writer *w, const struct history_call *c)
         if (seen.count > LINK_NAMED_MAX)
             continue;
         json_object_begin(w);
-        json_put_key(w, S("id"));
-        json_put_fingerprint(w, e->subject);
+        json_member_fingerprint(w, "id", e->subject);
         json_put_key(w, S("labels"));
         history_labels_put_json(w, e->labels);
         json_member_u64(w, "resolvedAt", (uint64_t)MAX(e->time / DUR_MS(1), 0));

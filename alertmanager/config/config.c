@@ -10,8 +10,7 @@
 #include "base/core/path.h"
 #include "base/env/files.h"
 #include "base/text/unicode.h"
-
-#define OMIT .is_omitted_when_empty = true
+#include "notify/text_map.h"
 
 // The lists that both the main file and an included one may have.
 #define RULES(struct_, member)                                                                     \
@@ -30,8 +29,8 @@
 // ---- included files ----------------------------------------------------------------------------
 
 static const struct yaml_field PART_FIELDS[] = {
-    YAML_FIELD(struct config_part, routes, "routes", YAML_T_PTR_LIST, .sub = &CONFIG_ROUTE_YAML,
-               .go_type = "[]*config.Route"),
+    FIELD(config_part, routes, YAML_T_PTR_LIST, .sub = &CONFIG_ROUTE_YAML,
+          .go_type = "[]*config.Route"),
     RULES(struct config_part, rules),
     RECEIVERS(struct config_part, receivers),
     MUTE_INTERVALS(struct config_part, mute_intervals),
@@ -44,11 +43,8 @@ static bool check_part(struct yaml_binder *b, const struct yaml_node *node, UNUS
     return check_route_items(b, node);
 }
 
-const struct yaml_struct CONFIG_PART_YAML = {.type_name = "config.IncludedFile",
-                                             .bytes = sizeof(struct config_part),
-                                             .fields = PART_FIELDS,
-                                             .check = check_part,
-                                             .survives_errors = true};
+const struct yaml_struct CONFIG_PART_YAML = TABLE(config_part, "config.IncludedFile", PART_FIELDS,
+                                                  .check = check_part, .survives_errors = true);
 
 // Appends the list that each part has at `offset`.
 static void append_parts(struct config_loader *l, size_t offset, size_t item_bytes,
@@ -84,14 +80,14 @@ static void merge_parts(struct config_loader *l)
 // ---- the main file -----------------------------------------------------------------------------
 
 static const struct yaml_field CONFIG_FIELDS[] = {
-    YAML_FIELD(struct config, global, "global", YAML_T_PTR, .sub = &CONFIG_GLOBAL_YAML, OMIT),
+    FIELD(config, global, YAML_T_PTR, .sub = &CONFIG_GLOBAL_YAML, OMIT),
     YAML_FIELD(struct config, written_route, "route", YAML_T_PTR, .sub = &CONFIG_ROUTE_YAML, OMIT),
     RULES(struct config, written_rules),
     RECEIVERS(struct config, receiver_list),
-    YAML_FIELD(struct config, templates, "templates", YAML_T_STRS),
+    FIELD(config, templates, YAML_T_STRS),
     MUTE_INTERVALS(struct config, mute_interval_list),
     INTERVALS(struct config, interval_list),
-    YAML_FIELD(struct config, tracing, "tracing", YAML_T_PTR, .sub = &CONFIG_TRACING_YAML, OMIT),
+    FIELD(config, tracing, YAML_T_PTR, .sub = &CONFIG_TRACING_YAML, OMIT),
     YAML_FIELD(struct config, recorder, "event_recorder", YAML_T_PTR, .sub = &CONFIG_RECORDER_YAML,
                OMIT),
     // The printed configuration has the content of the included files instead.
@@ -120,11 +116,8 @@ static bool check_config(struct yaml_binder *b, const struct yaml_node *node, vo
     return !c->sources.is_complete || (config_receivers_check(b, c) && config_routes_check(b, c));
 }
 
-const struct yaml_struct CONFIG_YAML = {.type_name = "config.plain",
-                                        .bytes = sizeof(struct config),
-                                        .fields = CONFIG_FIELDS,
-                                        .check = check_config,
-                                        .survives_errors = true};
+const struct yaml_struct CONFIG_YAML =
+    TABLE(config, "config.plain", CONFIG_FIELDS, .check = check_config, .survives_errors = true);
 
 // ---- shared by the files of the loader ---------------------------------------------------------
 
@@ -137,17 +130,17 @@ void config_own_matchers(struct config_loader *l, struct matchers m)
     l->config->owned = owned;
 }
 
-str quoted(struct arena *mem, str s)
+const char *quoted(struct arena *mem, str s)
 {
     defer(buf_done) struct buf text = {.max = ERR_TEXT_BYTES};
     buf_put_quoted(&text, s);
-    return arena_str(mem, buf_str(&text));
+    return arena_c(mem, buf_str(&text));
 }
 
-bool check_at_most_one(struct yaml_binder *b, str one, str other, const char *names)
+bool check_not_both(struct yaml_binder *b, str value, str file, const char *key)
 {
-    return one.n == 0 || other.n == 0 ||
-           yaml_fail(b, "at most one of %s must be configured", names);
+    return value.n == 0 || file.n == 0 ||
+           yaml_fail(b, "at most one of %s & %s_file must be configured", key, key);
 }
 
 enum name_mode config_name_mode(enum matcher_mode m)
@@ -162,11 +155,6 @@ uint64_t config_name_hash(str name)
     return fnv1a64(FNV1A64_INIT, name);
 }
 
-static bool is_receiver(const void *item, const void *key)
-{
-    return str_eq(((const struct config_receiver *)item)->name, *(const str *)key);
-}
-
 bool config_may_inhibit(const struct config *c, const struct labels *labels)
 {
     for (size_t i = 0; c && i < c->rule_count; i++) {
@@ -178,17 +166,12 @@ bool config_may_inhibit(const struct config *c, const struct labels *labels)
 
 const struct config_receiver *config_find_receiver(const struct config *c, str name)
 {
-    return map_find(&c->receivers_by_name, config_name_hash(name), is_receiver, &name);
-}
-
-static bool is_interval(const void *item, const void *key)
-{
-    return str_eq(((const struct named_interval *)item)->name, *(const str *)key);
+    return map_find(&c->receivers_by_name, config_name_hash(name), text_map_eq, &name);
 }
 
 const struct named_interval *config_find_interval(const struct config *c, str name)
 {
-    return map_find(&c->intervals_by_name, config_name_hash(name), is_interval, &name);
+    return map_find(&c->intervals_by_name, config_name_hash(name), text_map_eq, &name);
 }
 
 // ---- compiling ---------------------------------------------------------------------------------
@@ -239,7 +222,7 @@ static void join_dir(struct config *c)
     for (size_t i = 0; i < c->templates.count; i++)
         c->templates.items[i] = path_join(dir, c->templates.items[i], &c->mem);
     http_conf_join_dir(c->global->http, dir, &c->mem);
-    config_receivers_join_dir(c, dir);
+    config_receivers_join_dir(c);
     config_outputs_join_dir(c, dir);
 }
 

@@ -64,33 +64,29 @@ bool opt_bool_is_unset(const void *from)
 
 // ---- the table, in the order of printing -------------------------------------------------------
 
-#define OMIT .is_omitted_when_empty = true
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct config_global, member, #member, type, __VA_ARGS__, OMIT)
-#define TEXT(member)       YAML_FIELD(struct config_global, member, #member, YAML_T_STR, OMIT)
-#define SECRET(member)     YAML_FIELD(struct config_global, member, #member, YAML_T_SECRET, OMIT)
-#define URL(member)        FIELD(member, YAML_T_CUSTOM, YAML_URL)
-#define SECRET_URL(member) FIELD(member, YAML_T_CUSTOM, YAML_SECRET_URL)
+#define TEXT(member)       OPTIONAL_TEXT(config_global, member)
+#define SECRET(member)     FIELD(config_global, member, YAML_T_SECRET, OMIT)
+#define URL(member)        FIELD(config_global, member, YAML_T_CUSTOM, YAML_URL, OMIT)
+#define SECRET_URL(member) FIELD(config_global, member, YAML_T_CUSTOM, YAML_SECRET_URL, OMIT)
 
 static const struct yaml_field GLOBAL_FIELDS[] = {
-    YAML_FIELD(struct config_global, resolve_timeout, "resolve_timeout", YAML_T_CUSTOM,
-               YAML_DUR_PROMETHEUS),
+    FIELD(config_global, resolve_timeout, YAML_T_CUSTOM, YAML_DUR_PROMETHEUS),
     YAML_FIELD(struct config_global, http, "http_config", YAML_T_PTR, .sub = &HTTP_CONF_YAML, OMIT),
     URL(jira_api_url),
     TEXT(smtp_from),
     TEXT(smtp_hello),
-    FIELD(smtp_smarthost, YAML_T_CUSTOM, YAML_HOST_PORT),
+    FIELD(config_global, smtp_smarthost, YAML_T_CUSTOM, YAML_HOST_PORT, OMIT),
     TEXT(smtp_auth_username),
     SECRET(smtp_auth_password),
     TEXT(smtp_auth_password_file),
     SECRET(smtp_auth_secret),
     TEXT(smtp_auth_secret_file),
     TEXT(smtp_auth_identity),
-    FIELD(smtp_auth_oauth2, YAML_T_PTR, .sub = &OAUTH2_CONF_YAML),
-    YAML_FIELD(struct config_global, smtp_require_tls, "smtp_require_tls", YAML_T_BOOL),
+    FIELD(config_global, smtp_auth_oauth2, YAML_T_PTR, .sub = &OAUTH2_CONF_YAML, OMIT),
+    FIELD(config_global, smtp_require_tls, YAML_T_BOOL),
     YAML_FIELD(struct config_global, smtp_tls, "smtp_tls_config", YAML_T_STRUCT,
                .sub = &TLS_CONF_YAML),
-    FIELD(smtp_force_implicit_tls, YAML_T_CUSTOM, YAML_OPT_BOOL),
+    FIELD(config_global, smtp_force_implicit_tls, YAML_T_CUSTOM, YAML_OPT_BOOL, OMIT),
     SECRET_URL(slack_api_url),
     TEXT(slack_api_url_file),
     SECRET(slack_app_token),
@@ -154,10 +150,8 @@ struct config_global *config_global_default(struct arena *mem)
     return g;
 }
 
-const struct yaml_struct CONFIG_GLOBAL_YAML = {.type_name = "config.plain",
-                                               .bytes = sizeof(struct config_global),
-                                               .fields = GLOBAL_FIELDS,
-                                               .set_defaults = global_defaults};
+const struct yaml_struct CONFIG_GLOBAL_YAML =
+    TABLE(config_global, "config.plain", GLOBAL_FIELDS, .set_defaults = global_defaults);
 
 // ---- mutually exclusive settings ----------------------------------------------------------------
 
@@ -183,27 +177,22 @@ static str given(const struct yaml_url *u) // a non-empty string if the URL is s
 
 bool config_global_check(struct yaml_binder *b, const struct config_global *g)
 {
-    return check_at_most_one(b, g->slack_app_token, g->slack_app_token_file,
-                             "slack_app_token & slack_app_token_file") &&
-           check_at_most_one(b, given(&g->slack_api_url), g->slack_api_url_file,
-                             "slack_api_url & slack_api_url_file") &&
+    return check_not_both(b, g->slack_app_token, g->slack_app_token_file, "slack_app_token") &&
+           check_not_both(b, given(&g->slack_api_url), g->slack_api_url_file, "slack_api_url") &&
            check_slack(b, g) &&
-           check_at_most_one(b, g->opsgenie_api_key, g->opsgenie_api_key_file,
-                             "opsgenie_api_key & opsgenie_api_key_file") &&
-           check_at_most_one(b, g->victorops_api_key, g->victorops_api_key_file,
-                             "victorops_api_key & victorops_api_key_file") &&
-           check_at_most_one(b, g->telegram_bot_token, g->telegram_bot_token_file,
-                             "telegram_bot_token & telegram_bot_token_file") &&
-           check_at_most_one(b, g->smtp_auth_password, g->smtp_auth_password_file,
-                             "smtp_auth_password & smtp_auth_password_file") &&
-           check_at_most_one(b, g->rocketchat_token, g->rocketchat_token_file,
-                             "rocketchat_token & rocketchat_token_file") &&
-           check_at_most_one(b, g->rocketchat_token_id, g->rocketchat_token_id_file,
-                             "rocketchat_token_id & rocketchat_token_id_file") &&
-           check_at_most_one(b, g->smtp_auth_secret, g->smtp_auth_secret_file,
-                             "smtp_auth_secret & smtp_auth_secret_file") &&
-           check_at_most_one(b, g->wechat_api_secret, g->wechat_api_secret_file,
-                             "wechat_api_secret & wechat_api_secret_file") &&
-           check_at_most_one(b, given(&g->mattermost_webhook_url), g->mattermost_webhook_url_file,
-                             "mattermost_webhook_url & mattermost_webhook_url_file");
+           check_not_both(b, g->opsgenie_api_key, g->opsgenie_api_key_file, "opsgenie_api_key") &&
+           check_not_both(b, g->victorops_api_key, g->victorops_api_key_file,
+                          "victorops_api_key") &&
+           check_not_both(b, g->telegram_bot_token, g->telegram_bot_token_file,
+                          "telegram_bot_token") &&
+           check_not_both(b, g->smtp_auth_password, g->smtp_auth_password_file,
+                          "smtp_auth_password") &&
+           check_not_both(b, g->rocketchat_token, g->rocketchat_token_file, "rocketchat_token") &&
+           check_not_both(b, g->rocketchat_token_id, g->rocketchat_token_id_file,
+                          "rocketchat_token_id") &&
+           check_not_both(b, g->smtp_auth_secret, g->smtp_auth_secret_file, "smtp_auth_secret") &&
+           check_not_both(b, g->wechat_api_secret, g->wechat_api_secret_file,
+                          "wechat_api_secret") &&
+           check_not_both(b, given(&g->mattermost_webhook_url), g->mattermost_webhook_url_file,
+                          "mattermost_webhook_url");
 }

@@ -2,6 +2,7 @@
 // config_internal.h: shared by the files that load a configuration.
 #pragma once
 #include "alertmanager/config/config.h"
+#include "alertmanager/config/tables.h"
 #include "base/text/yaml/yaml_print.h"
 
 struct owned_matchers {
@@ -52,12 +53,15 @@ bool config_routes_compile(struct config_loader *l, struct err *err);
 void config_own_matchers(struct config_loader *l, struct matchers m);
 
 // Returns `s` quoted as by Go's %q, allocated in `mem`.
-str quoted(struct arena *mem, str s);
+const char *quoted(struct arena *mem, str s);
 
 uint64_t config_name_hash(str name); // for receivers_by_name and intervals_by_name
 
 // Fails with "at most one of <names> must be configured" if both strings are non-empty.
-bool check_at_most_one(struct yaml_binder *b, str one, str other, const char *names);
+// Binds a list of strings. Errors name the two Go types.
+bool bind_str_list(struct yaml_binder *b, const struct yaml_node *node, const char *list_type,
+                   const char *item_type, struct str_list *to);
+bool check_not_both(struct yaml_binder *b, str value, str file, const char *key);
 
 // Resolves the file paths in `t` against `dir`. NULL is fine.
 void tls_conf_join_dir(struct tlsconf *t, str dir, struct arena *mem);
@@ -108,7 +112,8 @@ void config_parts_confine(struct config_loader *l);
 yaml_bind_fn bind_matchers;
 void print_matchers(struct yaml_printer *p, const void *from);
 bool is_without_matchers(const void *from);
-bool append_matchers(struct config_loader *l, struct matchers *to, const struct matchers *more);
+void append_matchers(struct config_loader *l, struct matchers *to, const struct matchers *more);
+struct str_list config_sorted_names(const struct str_list *list, struct arena *mem); // each once
 // Rejects null items in the member `routes` of `node`.
 bool check_route_items(struct yaml_binder *b, const struct yaml_node *node);
 // Checks the routes, and indexes the time intervals by name.
@@ -122,7 +127,7 @@ bool config_receivers_check(struct yaml_binder *b, struct config *c);
 bool config_receivers_compile(struct config_loader *l, struct err *err);
 // Calls receiver_kind.complete for the integrations of the routed, or the unrouted, receivers.
 void config_receivers_complete(struct config *c, bool are_routed);
-void config_receivers_join_dir(struct config *c, str dir);
+void config_receivers_join_dir(struct config *c);
 // Takes one receiver through all these steps, for a configuration that is loaded already.
 bool config_receiver_load(struct config_loader *l, const struct yaml_node *node,
                           struct config_receiver *ret, struct err *err);

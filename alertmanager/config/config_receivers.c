@@ -15,13 +15,12 @@ void receiver_defaults(UNUSED struct yaml_binder *b, void *to)
     ((struct integration_conf *)to)->send_resolved = true;
 }
 
-bool check_exactly_one(struct yaml_binder *b, bool has_one, bool has_other, const char *one,
-                       const char *other)
+bool check_exactly_one(struct yaml_binder *b, bool has_value, bool has_file, const char *key)
 {
-    if (!has_one && !has_other)
-        return yaml_fail(b, "one of %s or %s must be configured", one, other);
-    if (has_one && has_other)
-        return yaml_fail(b, "at most one of %s & %s must be configured", one, other);
+    if (!has_value && !has_file)
+        return yaml_fail(b, "one of %s or %s_file must be configured", key, key);
+    if (has_value && has_file)
+        return yaml_fail(b, "at most one of %s & %s_file must be configured", key, key);
     return true;
 }
 
@@ -30,22 +29,13 @@ bool check_exactly_one(struct yaml_binder *b, bool has_one, bool has_other, cons
 // Every receiver has the label "name", with its name as the value.
 static bool add_name_label(struct yaml_binder *b, struct config_receiver *r)
 {
-    for (size_t i = 0; i < r->labels.count; i++) {
-        const struct yaml_str_pair *label = &r->labels.items[i];
-        if (!str_eq(label->key, S("name")))
-            continue;
-        if (str_eq(label->value, r->name))
-            return true;
-        return yaml_fail(b, "receiver label \"name\" must match receiver name %.*s, got %.*s",
-                         STR(quoted(b->mem, r->name)), STR(quoted(b->mem, label->value)));
-    }
-    struct yaml_str_map labels = {arena_array(b->mem, struct yaml_str_pair, r->labels.count + 1),
-                                  r->labels.count + 1};
-    if (r->labels.count)
-        memcpy(labels.items, r->labels.items, r->labels.count * sizeof(*labels.items));
-    labels.items[r->labels.count] = (struct yaml_str_pair){S("name"), r->name};
-    yaml_str_map_sort(&labels);
-    r->labels = labels;
+    const str *written = yaml_str_map_find(&r->labels, S("name"));
+    if (written && !str_eq(*written, r->name))
+        return yaml_fail(b, "receiver label \"name\" must match receiver name %s, got %s",
+                         quoted(b->mem, r->name), quoted(b->mem, *written));
+    struct yaml_str_pair *label = arena_new(b->mem, struct yaml_str_pair);
+    *label = (struct yaml_str_pair){S("name"), r->name};
+    r->labels = yaml_str_map_merge(r->labels, (struct yaml_str_map){label, 1}, b->mem);
     return true;
 }
 
@@ -68,14 +58,12 @@ static bool check_fallback(struct yaml_binder *b, UNUSED const struct yaml_node 
 }
 
 static const struct yaml_field FALLBACK_FIELDS[] = {
-    YAML_FIELD(struct fallback_conf, receiver, "receiver", YAML_T_STR),
-    YAML_FIELD(struct fallback_conf, after, "after", YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
+    FIELD(fallback_conf, receiver, YAML_T_STR),
+    FIELD(fallback_conf, after, YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
     {0},
 };
-static const struct yaml_struct FALLBACK_YAML = {.type_name = "config.Fallback",
-                                                 .bytes = sizeof(struct fallback_conf),
-                                                 .fields = FALLBACK_FIELDS,
-                                                 .check = check_fallback};
+static const struct yaml_struct FALLBACK_YAML =
+    TABLE(fallback_conf, "config.Fallback", FALLBACK_FIELDS, .check = check_fallback);
 
 #define OWN_FIELD_COUNT 3
 #define KIND_FIELD(id, kind, type, position)                                                       \
@@ -85,34 +73,35 @@ static const struct yaml_struct FALLBACK_YAML = {.type_name = "config.Fallback",
 
 static const struct yaml_field RECEIVER_FIELDS[] = {
     // The fields are printed in this order.
-    YAML_FIELD(struct config_receiver, name, "name", YAML_T_STR),
-    YAML_FIELD(struct config_receiver, labels, "labels", YAML_T_STR_MAP, .is_labels = true, OMIT),
-    YAML_FIELD(struct config_receiver, fallback, "fallback", YAML_T_PTR, .sub = &FALLBACK_YAML,
-               OMIT),
+    FIELD(config_receiver, name, YAML_T_STR),
+    FIELD(config_receiver, labels, YAML_T_STR_MAP, .is_labels = true, OMIT),
+    FIELD(config_receiver, fallback, YAML_T_PTR, .sub = &FALLBACK_YAML, OMIT),
     [OWN_FIELD_COUNT + RECEIVER_KIND_COUNT] = {0}, RECEIVER_KINDS(KIND_FIELD)};
-const struct yaml_struct CONFIG_RECEIVER_YAML = {.type_name = "config.plain",
-                                                 .bytes = sizeof(struct config_receiver),
-                                                 .fields = RECEIVER_FIELDS,
-                                                 .check = check_receiver,
-                                                 .survives_errors = true,
-                                                 YAML_KEEPS_NODE(struct config_receiver, node)};
+const struct yaml_struct CONFIG_RECEIVER_YAML =
+    TABLE(config_receiver, "config.plain", RECEIVER_FIELDS, .check = check_receiver,
+          .survives_errors = true, YAML_KEEPS_NODE(struct config_receiver, node));
 
 // ---- the section's checks, and what receivers inherit ------------------------------------------
 
-// each_integration calls `fn` for each integration of a receiver, by kind, until it returns false.
-typedef bool each_fn(void *owner, const struct receiver_kind *kind, size_t idx,
-                     struct integration_conf *conf);
+struct walk { // through the integrations of a receiver, by kind
+    const struct config_receiver *receiver;
+    enum receiver_kind_id id;
+    size_t count; // how many of this kind have been visited, with the current one
+    const struct receiver_kind *kind;
+    struct integration_conf *conf; // NULL if it is null, or has failed to bind
+};
 
-static bool each_integration(const struct config_receiver *r, each_fn *fn, void *owner)
+static bool walk_next(struct walk *w)
 {
-    for (size_t k = 0; k < RECEIVER_KIND_COUNT; k++) {
-        for (size_t i = 0; i < r->lists[k].count; i++) {
-            if (!fn(owner, RECEIVER_KIND_BY_ID[k], i,
-                    YAML_PTR_LIST_AT(&r->lists[k], struct integration_conf, i)))
-                return false;
+    for (; w->id < RECEIVER_KIND_COUNT; w->id++, w->count = 0) {
+        const struct yaml_list *list = &w->receiver->lists[w->id];
+        if (w->count < list->count) {
+            w->kind = RECEIVER_KIND_BY_ID[w->id];
+            w->conf = YAML_PTR_LIST_AT(list, struct integration_conf, w->count++);
+            return true;
         }
     }
-    return true;
+    return false;
 }
 
 struct inheritance {
@@ -152,31 +141,26 @@ static bool inherit(struct inheritance *in, const struct receiver_kind *kind,
     return true;
 }
 
-static enum receiver_kind_id id_of(const struct receiver_kind *kind)
+static const struct yaml_node *integration_node(const struct walk *w)
 {
-    enum receiver_kind_id id = 0;
-    while (RECEIVER_KIND_BY_ID[id] != kind)
-        id++;
-    return id;
-}
-
-static const struct yaml_node *integration_node(const struct config_receiver *r,
-                                                const struct receiver_kind *kind, size_t idx)
-{
-    size_t offset = offsetof(struct config_receiver, lists) + id_of(kind) * sizeof(*r->lists);
+    size_t offset = offsetof(struct config_receiver, lists) + w->id * sizeof(struct yaml_list);
     const struct yaml_field *f = RECEIVER_FIELDS;
     while (f->offset != offset)
         f++;
-    return yaml_get(r->node, str_c(f->name))->items[idx];
+    return yaml_get(w->receiver->node, str_c(f->name))->items[w->count - 1];
 }
 
-static bool check_integration(void *owner, const struct receiver_kind *kind, size_t idx,
-                              struct integration_conf *conf)
+static bool check_integrations(struct yaml_binder *b, const struct config *c,
+                               const struct config_receiver *r)
 {
-    struct inheritance *in = owner;
-    in->b->at = integration_node(in->receiver, kind, idx);
-    bool has_failed = !conf && in->b->at->kind != YAML_NULL;
-    return has_failed || inherit(in, kind, conf) || yaml_recover(in->b);
+    struct inheritance in = {.b = b, .global = c->global, .receiver = r};
+    for (struct walk w = {.receiver = r}; walk_next(&w);) {
+        b->at = integration_node(&w);
+        bool has_failed = !w.conf && b->at->kind != YAML_NULL;
+        if (!has_failed && !inherit(&in, w.kind, w.conf) && !yaml_recover(b))
+            return false;
+    }
+    return true;
 }
 
 static size_t count_integrations(const struct config_receiver *r)
@@ -194,20 +178,20 @@ static bool check_fallbacks(struct yaml_binder *b, const struct config *c,
     const struct config_receiver *r = first, *seen[CONFIG_FALLBACKS_MAX];
     for (size_t count = 0; r->fallback && r->fallback->receiver.n; count++) {
         b->at = yaml_get(yaml_get(r->node, S("fallback")), S("receiver"));
-        str name = quoted(b->mem, r->name), next = quoted(b->mem, r->fallback->receiver);
-        buf_printf(&path, "%.*s -> ", STR(name));
+        const char *name = quoted(b->mem, r->name), *next = quoted(b->mem, r->fallback->receiver);
+        buf_printf(&path, "%s -> ", name);
         if (count == CONFIG_FALLBACKS_MAX)
-            return yaml_fail(b, "more than %d fallbacks follow each other: %.*s%.*s",
-                             CONFIG_FALLBACKS_MAX, STR(buf_str(&path)), STR(next));
+            return yaml_fail(b, "more than %d fallbacks follow each other: %.*s%s",
+                             CONFIG_FALLBACKS_MAX, STR(buf_str(&path)), next);
         seen[count] = r;
         r = config_find_receiver(c, r->fallback->receiver);
         if (!r || count_integrations(r) == 0)
-            return yaml_fail(b, "the fallback of receiver %.*s is %.*s, which %s", STR(name),
-                             STR(next), r ? "has no integrations" : "is not defined");
+            return yaml_fail(b, "the fallback of receiver %s is %s, which %s", name, next,
+                             r ? "has no integrations" : "is not defined");
         for (size_t i = 0; i <= count; i++) {
             if (seen[i] == r)
-                return yaml_fail(b, "the fallbacks form a cycle: %.*s%.*s", STR(buf_str(&path)),
-                                 STR(next));
+                return yaml_fail(b, "the fallbacks form a cycle: %.*s%s", STR(buf_str(&path)),
+                                 next);
         }
     }
     return true;
@@ -219,8 +203,7 @@ static bool add_receiver(struct yaml_binder *b, struct config *c, struct config_
     if (r->name.n == 0) // check_receiver reports all but a null entry
         return r->node->kind != YAML_NULL || yaml_fail(b, "missing name in receiver");
     if (config_find_receiver(c, r->name))
-        return yaml_fail(b, "notification config name %.*s is not unique",
-                         STR(quoted(b->mem, r->name)));
+        return yaml_fail(b, "notification config name %s is not unique", quoted(b->mem, r->name));
     map_insert(&c->receivers_by_name, config_name_hash(r->name), r);
     return true;
 }
@@ -231,10 +214,9 @@ bool config_receivers_check(struct yaml_binder *b, struct config *c)
         return yaml_fail(b, "too many receivers: the limit is %d", CONFIG_RECEIVERS_MAX);
     for (size_t i = 0; i < c->receiver_list.count; i++) {
         struct config_receiver *r = YAML_LIST_AT(&c->receiver_list, struct config_receiver, i);
-        struct inheritance in = {.b = b, .global = c->global, .receiver = r};
         if (r->node && !add_receiver(b, c, r) && !yaml_recover(b))
             return false;
-        if (!loader_of(b)->is_global_invalid && !each_integration(r, check_integration, &in))
+        if (!loader_of(b)->is_global_invalid && !check_integrations(b, c, r))
             return false;
     }
     for (size_t i = 0; i < c->receiver_list.count; i++) {
@@ -245,42 +227,28 @@ bool config_receivers_check(struct yaml_binder *b, struct config *c)
     return true;
 }
 
-struct joining {
-    struct config *config;
-    str dir;
-};
-
-static bool join_dir(void *owner, const struct receiver_kind *kind, UNUSED size_t idx,
-                     struct integration_conf *conf)
+static void join_dir(struct config *c, const struct config_receiver *r)
 {
-    struct joining *j = owner;
-    if (conf && conf->written_http && conf->written_http != j->config->global->http &&
-        !kind->keeps_relative_paths)
-        http_conf_join_dir(conf->written_http, j->dir, &j->config->mem);
-    return true;
+    for (struct walk w = {.receiver = r}; walk_next(&w);) {
+        struct http_conf *http = w.conf ? w.conf->written_http : NULL;
+        if (http && http != c->global->http && !w.kind->keeps_relative_paths)
+            http_conf_join_dir(http, path_dir(c->path), &c->mem);
+    }
 }
 
-void config_receivers_join_dir(struct config *c, str dir)
+void config_receivers_join_dir(struct config *c)
 {
-    struct joining j = {c, dir};
     for (size_t i = 0; i < c->receiver_list.count; i++)
-        each_integration(YAML_LIST_AT(&c->receiver_list, struct config_receiver, i), join_dir, &j);
+        join_dir(c, YAML_LIST_AT(&c->receiver_list, struct config_receiver, i));
 }
 
 // ---- integrations ------------------------------------------------------------------------------
 
-struct making {
-    struct config *config;
-    const struct httpconf *global_http; // shared by the integrations without their own http_config
-    struct config_receiver *receiver;
-    const struct integration **made;
-};
-
 // Integrations of one receiver that deliver to the same place are distinguished by their order.
-static uint64_t unique_destination(const struct making *m, uint64_t destination)
+static uint64_t unique_destination(const struct config_receiver *r, uint64_t destination)
 {
-    for (size_t i = 0; i < m->receiver->integration_count; i++)
-        destination += m->made[i]->destination == destination;
+    for (size_t i = 0; i < r->integration_count; i++)
+        destination += r->integrations[i]->destination == destination;
     return destination;
 }
 
@@ -290,70 +258,69 @@ static void put_template(void *out, str setting, bool is_path)
         buf_printf(out, "%.*s|", STR(setting));
 }
 
-static bool make(void *owner, const struct receiver_kind *kind, size_t idx,
-                 struct integration_conf *conf)
+static const struct integration *make(struct config *c, const struct walk *w)
 {
-    struct making *m = owner;
-    struct config *c = m->config;
-    conf->http = conf->written_http == c->global->http
-                     ? m->global_http
-                     : config_httpconf(conf->written_http, &c->mem);
-    enum receiver_kind_id id = id_of(kind);
-    uint64_t destination = receiver_destination(id, conf);
+    struct integration_conf *conf = w->conf;
+    uint64_t destination = receiver_destination(w->id, conf);
     struct buf templates = {.mem = &c->mem};
-    receiver_visit_recipient(id, conf, put_template, &templates);
+    receiver_visit_recipient(w->id, conf, put_template, &templates);
     struct integration *made = arena_new(&c->mem, struct integration);
-    *made = (struct integration){.ops = kind->ops,
+    *made = (struct integration){.ops = w->kind->ops,
                                  .context = &c->context,
-                                 .receiver = m->receiver->name,
-                                 .idx = (uint32_t)idx,
-                                 .kind_count = (uint32_t)m->receiver->lists[id].count,
-                                 .destination = unique_destination(m, destination),
-                                 .connection = receiver_connection(id, conf),
+                                 .receiver = w->receiver->name,
+                                 .idx = (uint32_t)w->count - 1,
+                                 .kind_count = (uint32_t)w->receiver->lists[w->id].count,
+                                 .destination = unique_destination(w->receiver, destination),
+                                 .connection = receiver_connection(w->id, conf),
                                  .destination_template = buf_str(&templates),
                                  .send_resolved = conf->send_resolved,
                                  .send_resolved_when_muted = conf->send_resolved_when_muted,
                                  .timeout = conf->timeout,
                                  .conf = conf};
-    m->made[m->receiver->integration_count++] = made;
-    return true;
+    return made;
 }
 
-static void make_all(struct making *m, struct config_receiver *r)
+// The integrations without their own http_config share `global_http`.
+static void make_all(struct config *c, struct config_receiver *r,
+                     const struct httpconf *global_http)
 {
-    m->receiver = r;
-    r->integrations = m->made =
-        arena_array(&m->config->mem, const struct integration *, count_integrations(r));
-    each_integration(r, make, m);
+    const struct integration **made =
+        arena_array(&c->mem, const struct integration *, count_integrations(r));
+    r->integrations = made;
+    for (struct walk w = {.receiver = r}; walk_next(&w); r->integration_count++) {
+        const struct http_conf *http = w.conf->written_http;
+        w.conf->http = http == c->global->http ? global_http : config_httpconf(http, &c->mem);
+        made[r->integration_count] = make(c, &w);
+    }
 }
 
 bool config_receivers_compile(struct config_loader *l, struct err *err)
 {
     struct config *c = l->config;
-    struct making m = {.config = c, .global_http = config_httpconf(c->global->http, &c->mem)};
+    const struct httpconf *global_http = config_httpconf(c->global->http, &c->mem);
     c->receivers = c->receiver_list.items;
     c->receiver_count = c->receiver_list.count;
     for (size_t i = 0; i < c->receiver_count; i++) {
         if (!checkpoint_pass(l->checkpoint, 0, err))
             return false;
-        make_all(&m, &c->receivers[i]);
+        make_all(c, &c->receivers[i], global_http);
     }
     return true;
 }
 
-static bool complete(void *owner, const struct receiver_kind *kind, UNUSED size_t idx,
-                     struct integration_conf *conf)
+static void complete(const struct config_receiver *r, struct arena *mem)
 {
-    if (kind->complete)
-        kind->complete(conf, owner);
-    return true;
+    for (struct walk w = {.receiver = r}; walk_next(&w);) {
+        if (w.kind->complete)
+            w.kind->complete(w.conf, mem);
+    }
 }
 
 void config_receivers_complete(struct config *c, bool are_routed)
 {
     for (size_t i = 0; i < c->receiver_count; i++) {
         if (c->receivers[i].is_routed == are_routed)
-            each_integration(&c->receivers[i], complete, &c->mem);
+            complete(&c->receivers[i], &c->mem);
     }
 }
 
@@ -362,54 +329,48 @@ bool config_receiver_load(struct config_loader *l, const struct yaml_node *node,
 {
     struct config *c = l->config;
     struct yaml_binder b = {.mem = l->mem, .user = l, .files_are_local = true};
-    struct inheritance in = {.b = &b, .global = c->global, .receiver = ret};
     *ret = (struct config_receiver){0};
     if (!yaml_bind(&b, node, &CONFIG_RECEIVER_YAML, ret, err))
         return false;
     // This comes first, because the paths that it inherits are resolved already.
-    each_integration(ret, join_dir, &(struct joining){c, path_dir(c->path)});
-    if (!each_integration(ret, check_integration, &in))
+    join_dir(c, ret);
+    if (!check_integrations(&b, c, ret))
         return err_set(err, ERR_INVALID, "%.*s", STR(err_str(&b.error)));
     if (!l->global_http)
         l->global_http = config_httpconf(c->global->http, l->mem);
-    make_all(&(struct making){.config = c, .global_http = l->global_http}, ret);
-    return each_integration(ret, complete, l->mem);
+    make_all(c, ret, l->global_http);
+    complete(ret, l->mem);
+    return true;
 }
 
 // ---- config_open --------------------------------------------------------------------------------
 
-struct opening {
-    struct config *config;
-    struct env *env;
-    struct err *err;
-};
-
-static bool open_integration(void *owner, const struct receiver_kind *kind, UNUSED size_t idx,
-                             struct integration_conf *conf)
+// Adds a line to `all` for each integration that fails to open.
+static void open_all(struct config *c, const struct config_receiver *r, struct env *env,
+                     struct err *all)
 {
-    struct opening *o = owner;
-    struct err err = ERR_INIT;
-    if (!kind->open || kind->open(o->env, conf, &o->config->mem, &err))
-        return true;
-    struct err before = *o->err;
-    err_set(o->err, err.code, "%.*s%s%.*s", STR(err_str(&before)), before.n ? "\n" : "",
-            STR(err_str(&err)));
-    return true;
+    for (struct walk w = {.receiver = r}; walk_next(&w);) {
+        struct err err = ERR_INIT;
+        if (!w.kind->open || w.kind->open(env, w.conf, &c->mem, &err))
+            continue;
+        struct err before = *all;
+        err_set(all, err.code, "%.*s%s%.*s", STR(err_str(&before)), before.n ? "\n" : "",
+                STR(err_str(&err)));
+    }
 }
 
 bool config_receiver_open(struct config *c, const struct config_receiver *r, struct env *env,
                           struct err *err)
 {
     err_clear(err);
-    each_integration(r, open_integration, &(struct opening){c, env, err});
+    open_all(c, r, env, err);
     return err->code == ERR_NONE;
 }
 
 bool config_open(struct config *c, struct env *env, struct err *err)
 {
     struct err all = ERR_INIT;
-    struct opening o = {c, env, &all};
     for (size_t i = 0; i < c->receiver_count; i++)
-        each_integration(&c->receivers[i], open_integration, &o);
+        open_all(c, &c->receivers[i], env, &all);
     return all.code == ERR_NONE || err_set(err, all.code, "%.*s", STR(err_str(&all)));
 }

@@ -5,7 +5,7 @@
 
 // ---- matchers ----------------------------------------------------------------------------------
 
-bool append_matchers(struct config_loader *l, struct matchers *to, const struct matchers *more)
+void append_matchers(struct config_loader *l, struct matchers *to, const struct matchers *more)
 {
     struct matcher *items = arena_array(l->mem, struct matcher, to->count + more->count);
     if (to->count)
@@ -13,7 +13,6 @@ bool append_matchers(struct config_loader *l, struct matchers *to, const struct 
     if (more->count)
         memcpy(items + to->count, more->items, more->count * sizeof(*items));
     *to = (struct matchers){items, to->count + more->count};
-    return true;
 }
 
 // Parses a list of strings, each with any number of matchers.
@@ -69,7 +68,7 @@ static bool check_names(struct yaml_binder *b, const struct yaml_str_map *map)
 {
     for (size_t i = 0; i < map->count; i++) {
         if (!label_name_is_valid(NAME_CLASSIC, map->items[i].key))
-            return yaml_fail(b, "invalid label name %.*s", STR(quoted(b->mem, map->items[i].key)));
+            return yaml_fail(b, "invalid label name %s", quoted(b->mem, map->items[i].key));
     }
     return true;
 }
@@ -86,13 +85,12 @@ static bool bind_regex_map(struct yaml_binder *b, const struct yaml_node *node, 
         if (!yaml_to_str(m->key, &pair->key))
             return yaml_problem_type(b, m->key, "string");
         if (m->is_repeated) {
-            yaml_problem(b, m->value, "key %.*s already set in map",
-                         STR(quoted(b->mem, pair->key)));
+            yaml_problem(b, m->value, "key %s already set in map", quoted(b->mem, pair->key));
             continue;
         }
         b->at = m->value;
         if (m->value->kind == YAML_NULL)
-            yaml_fail(b, "invalid regexp value for %.*s", STR(quoted(b->mem, pair->key)));
+            yaml_fail(b, "invalid regexp value for %s", quoted(b->mem, pair->key));
         else if (yaml_bind_regex(b, m->value, &pair->value))
             map->count++;
         if (!yaml_recover(b))
@@ -132,7 +130,8 @@ static bool add_old_form(struct yaml_binder *b, struct matchers *to,
     }
     made.count -= !ok;
     config_own_matchers(l, made);
-    return ok ? append_matchers(l, to, &made) : yaml_fail_err(b, &err);
+    append_matchers(l, to, &made);
+    return ok || yaml_fail_err(b, &err);
 }
 
 // ---- routes ------------------------------------------------------------------------------------
@@ -162,8 +161,7 @@ static bool check_group_by(struct yaml_binder *b, struct config_route *r)
         if (str_eq(name, S("...")))
             r->is_grouped_by_all = true;
         else if (!label_name_is_valid(mode, name))
-            return yaml_fail(b, "invalid label name %.*s in group_by list",
-                             STR(quoted(b->mem, name)));
+            return yaml_fail(b, "invalid label name %s in group_by list", quoted(b->mem, name));
     }
     for (size_t i = 0; r->is_grouped_by_all && i < r->group_by.count; i++) {
         if (!str_eq(r->group_by.items[i], S("...")))
@@ -173,8 +171,8 @@ static bool check_group_by(struct yaml_binder *b, struct config_route *r)
     for (size_t i = 0; !r->is_grouped_by_all && i < r->group_by.count; i++) {
         for (size_t j = 0; j < i; j++) {
             if (str_eq(r->group_by.items[i], r->group_by.items[j]))
-                return yaml_fail(b, "duplicated label %.*s in group_by",
-                                 STR(quoted(b->mem, r->group_by.items[i])));
+                return yaml_fail(b, "duplicated label %s in group_by",
+                                 quoted(b->mem, r->group_by.items[i]));
         }
     }
     return true;
@@ -185,10 +183,9 @@ static bool check_route_labels(struct yaml_binder *b, const struct config_route 
     for (size_t i = 0; i < r->labels.count; i++) {
         str name = r->labels.items[i].key;
         if (!label_name_is_valid(NAME_UTF8, name))
-            return yaml_fail(b, "%.*s is not a valid label name", STR(quoted(b->mem, name)));
+            return yaml_fail(b, "%s is not a valid label name", quoted(b->mem, name));
         if (!label_name_is_valid(loader_of(b)->names, name))
-            return yaml_fail(b, "invalid label name %.*s in route labels",
-                             STR(quoted(b->mem, name)));
+            return yaml_fail(b, "invalid label name %s in route labels", quoted(b->mem, name));
     }
     return true;
 }
@@ -225,40 +222,32 @@ static bool check_route(struct yaml_binder *b, const struct yaml_node *node, voi
     return true;
 }
 
-#define OMIT      .is_omitted_when_empty = true
 #define MATCHERS  YAML_MATCHERS, OMIT
 #define REGEX_MAP .bind = bind_regex_map, .print = print_str_map, .is_empty = is_empty_map, OMIT
 
 static const struct yaml_field ROUTE_FIELDS[] = {
-    YAML_FIELD(struct config_route, receiver, "receiver", YAML_T_STR, OMIT),
-    YAML_FIELD(struct config_route, group_by, "group_by", YAML_T_STRS,
-               YAML_SEEN(struct config_route, has_group_by), OMIT),
-    YAML_FIELD(struct config_route, match, "match", YAML_T_STR_MAP, .is_labels = true, OMIT),
-    YAML_FIELD(struct config_route, match_re, "match_re", YAML_T_CUSTOM, REGEX_MAP),
-    YAML_FIELD(struct config_route, matchers, "matchers", YAML_T_CUSTOM, MATCHERS),
+    OPTIONAL_TEXT(config_route, receiver),
+    FIELD(config_route, group_by, YAML_T_STRS, YAML_SEEN(struct config_route, has_group_by), OMIT),
+    FIELD(config_route, match, YAML_T_STR_MAP, .is_labels = true, OMIT),
+    FIELD(config_route, match_re, YAML_T_CUSTOM, REGEX_MAP),
+    FIELD(config_route, matchers, YAML_T_CUSTOM, MATCHERS),
     YAML_FIELD(struct config_route, mute_intervals, "mute_time_intervals", YAML_T_STRS, OMIT),
     YAML_FIELD(struct config_route, active_intervals, "active_time_intervals", YAML_T_STRS, OMIT),
     YAML_FIELD(struct config_route, is_continue, "continue", YAML_T_BOOL),
-    YAML_FIELD(struct config_route, routes, "routes", YAML_T_PTR_LIST, .sub = &CONFIG_ROUTE_YAML,
-               .go_type = "[]*config.Route", OMIT),
-    YAML_FIELD(struct config_route, group_wait, "group_wait", YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
-    YAML_FIELD(struct config_route, group_interval, "group_interval", YAML_T_CUSTOM, YAML_OPT_DUR,
-               OMIT),
-    YAML_FIELD(struct config_route, repeat_interval, "repeat_interval", YAML_T_CUSTOM, YAML_OPT_DUR,
-               OMIT),
+    FIELD(config_route, routes, YAML_T_PTR_LIST, .sub = &CONFIG_ROUTE_YAML,
+          .go_type = "[]*config.Route", OMIT),
+    FIELD(config_route, group_wait, YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
+    FIELD(config_route, group_interval, YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
+    FIELD(config_route, repeat_interval, YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
     YAML_FIELD(struct config_route, is_escalation, "escalation", YAML_T_CUSTOM, YAML_OPT_BOOL,
                OMIT),
-    YAML_FIELD(struct config_route, labels, "labels", YAML_T_STR_MAP, .is_labels = true,
-               .go_type = "model.LabelSet", .item_type = "model.LabelValue", OMIT,
-               .mark = FIELD_TEMPLATE),
+    FIELD(config_route, labels, YAML_T_STR_MAP, .is_labels = true, .go_type = "model.LabelSet",
+          .item_type = "model.LabelValue", OMIT, .mark = FIELD_TEMPLATE),
     {0},
 };
-const struct yaml_struct CONFIG_ROUTE_YAML = {.type_name = "config.plain",
-                                              .bytes = sizeof(struct config_route),
-                                              .fields = ROUTE_FIELDS,
-                                              .check = check_route,
-                                              .survives_errors = true,
-                                              YAML_KEEPS_NODE(struct config_route, node)};
+const struct yaml_struct CONFIG_ROUTE_YAML =
+    TABLE(config_route, "config.plain", ROUTE_FIELDS, .check = check_route, .survives_errors = true,
+          YAML_KEEPS_NODE(struct config_route, node));
 
 // ---- checks over the whole tree ----------------------------------------------------------------
 
@@ -283,7 +272,7 @@ static bool check_receiver_known(struct yaml_binder *b, const struct config *c,
 {
     if (r->receiver.n == 0 || config_find_receiver(c, r->receiver))
         return true;
-    return yaml_fail(b, "undefined receiver %.*s used in route", STR(quoted(b->mem, r->receiver)));
+    return yaml_fail(b, "undefined receiver %s used in route", quoted(b->mem, r->receiver));
 }
 
 static bool check_names_known(struct yaml_binder *b, const struct config *c,
@@ -293,7 +282,7 @@ static bool check_names_known(struct yaml_binder *b, const struct config *c,
         str name;
         b->at = list->items[i];
         if (yaml_to_str(b->at, &name) && !config_find_interval(c, name))
-            yaml_fail(b, "undefined time interval %.*s used in route", STR(quoted(b->mem, name)));
+            yaml_fail(b, "undefined time interval %s used in route", quoted(b->mem, name));
         if (!yaml_recover(b))
             return false;
     }
@@ -316,7 +305,7 @@ static bool add_intervals(struct yaml_binder *b, struct config *c, const struct 
             continue;
         b->at = yaml_get(n->node, S("name")) ?: n->node;
         if (config_find_interval(c, n->name))
-            yaml_fail(b, "%s %.*s is not unique", kind, STR(quoted(b->mem, n->name)));
+            yaml_fail(b, "%s %s is not unique", kind, quoted(b->mem, n->name));
         else
             map_insert(&c->intervals_by_name, config_name_hash(n->name), n);
         if (!yaml_recover(b))
@@ -366,8 +355,8 @@ static bool check_rule(struct yaml_binder *b, UNUSED const struct yaml_node *nod
         return false;
     for (size_t i = 0; i < r->equal.count; i++) {
         if (!label_name_is_valid(loader_of(b)->names, r->equal.items[i]))
-            return yaml_fail(b, "invalid label name %.*s in equal list",
-                             STR(quoted(b->mem, r->equal.items[i])));
+            return yaml_fail(b, "invalid label name %s in equal list",
+                             quoted(b->mem, r->equal.items[i]));
     }
     if (!add_old_form(b, &r->source, &r->source_match, &r->source_match_re) ||
         !add_old_form(b, &r->target, &r->target_match, &r->target_match_re))
@@ -378,25 +367,21 @@ static bool check_rule(struct yaml_binder *b, UNUSED const struct yaml_node *nod
 }
 
 static const struct yaml_field RULE_FIELDS[] = {
-    YAML_FIELD(struct config_rule, name, "name", YAML_T_STR, OMIT),
-    YAML_FIELD(struct config_rule, source_match, "source_match", YAML_T_STR_MAP, .is_labels = true,
-               OMIT),
-    YAML_FIELD(struct config_rule, source_match_re, "source_match_re", YAML_T_CUSTOM, REGEX_MAP),
-    YAML_FIELD(struct config_rule, source_matchers, "source_matchers", YAML_T_CUSTOM, MATCHERS),
-    YAML_FIELD(struct config_rule, target_match, "target_match", YAML_T_STR_MAP, .is_labels = true,
-               OMIT),
-    YAML_FIELD(struct config_rule, target_match_re, "target_match_re", YAML_T_CUSTOM, REGEX_MAP),
-    YAML_FIELD(struct config_rule, target_matchers, "target_matchers", YAML_T_CUSTOM, MATCHERS),
-    YAML_FIELD(struct config_rule, equal, "equal", YAML_T_STRS, OMIT),
+    OPTIONAL_TEXT(config_rule, name),
+    FIELD(config_rule, source_match, YAML_T_STR_MAP, .is_labels = true, OMIT),
+    FIELD(config_rule, source_match_re, YAML_T_CUSTOM, REGEX_MAP),
+    FIELD(config_rule, source_matchers, YAML_T_CUSTOM, MATCHERS),
+    FIELD(config_rule, target_match, YAML_T_STR_MAP, .is_labels = true, OMIT),
+    FIELD(config_rule, target_match_re, YAML_T_CUSTOM, REGEX_MAP),
+    FIELD(config_rule, target_matchers, YAML_T_CUSTOM, MATCHERS),
+    FIELD(config_rule, equal, YAML_T_STRS, OMIT),
     {0},
 };
-const struct yaml_struct CONFIG_RULE_YAML = {.type_name = "common.plain",
-                                             .bytes = sizeof(struct config_rule),
-                                             .fields = RULE_FIELDS,
-                                             .check = check_rule,
-                                             YAML_KEEPS_NODE(struct config_rule, node)};
+const struct yaml_struct CONFIG_RULE_YAML =
+    TABLE(config_rule, "common.plain", RULE_FIELDS, .check = check_rule,
+          YAML_KEEPS_NODE(struct config_rule, node));
 
-static struct str_list sorted_unique(const struct str_list *list, struct arena *mem)
+struct str_list config_sorted_names(const struct str_list *list, struct arena *mem)
 {
     struct str_list out = {arena_array(mem, str, list->count), 0};
     if (list->count)
@@ -419,6 +404,6 @@ void config_rules_compile(struct config_loader *l)
         c->rules[i] = (struct inhibit_rule){.name = r->name,
                                             .source = r->source,
                                             .target = r->target,
-                                            .equal = sorted_unique(&r->equal, l->mem)};
+                                            .equal = config_sorted_names(&r->equal, l->mem)};
     }
 }

@@ -2,6 +2,7 @@
 #include "alertmanager/config/route.h"
 
 #include "alertmanager/config/config.h"
+#include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/overlay.h"
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
@@ -42,16 +43,6 @@ static void inherit(struct route *r, const struct config_route *written, const s
     r->is_escalation =
         written->is_escalation.is_set ? written->is_escalation.value : from->is_escalation;
     r->wait = r->is_escalation ? r->group_wait : 0;
-}
-
-static struct str_list sorted(const struct str_list *list, struct arena *mem)
-{
-    struct str_list copy = {arena_array(mem, str, list->count), list->count};
-    if (list->count) {
-        memcpy(copy.items, list->items, list->count * sizeof(str));
-        qsort(copy.items, copy.count, sizeof(str), str_cmp_items);
-    }
-    return copy;
 }
 
 static const struct named_interval *const *resolve(struct compiler *c, const struct str_list *names)
@@ -107,7 +98,8 @@ static bool check_escalation(struct compiler *c, struct route *r)
     return true;
 }
 
-static struct route *route_new(struct compiler *c)
+// Returns a copy of `like` with an index of its own.
+static struct route *route_new(struct compiler *c, const struct route *like)
 {
     if (c->count >= ROUTES_MAX) {
         err_set(c->err, ERR_LIMIT, "too many routes: the limit is %d", ROUTES_MAX);
@@ -116,6 +108,7 @@ static struct route *route_new(struct compiler *c)
     if (!checkpoint_pass(c->names->checkpoint, 0, c->err))
         return NULL;
     struct route *r = arena_new(c->mem, struct route);
+    *r = *like;
     r->index = (uint32_t)c->count++;
     return r;
 }
@@ -125,12 +118,9 @@ static struct route *route_new(struct compiler *c)
 static bool add_fallback(struct compiler *c, struct route *primary)
 {
     const struct fallback_conf *conf = primary->receiver->fallback;
-    struct route *r = conf ? route_new(c) : NULL;
+    struct route *r = conf ? route_new(c, primary) : NULL;
     if (!r)
         return !conf;
-    uint32_t index = r->index;
-    *r = *primary;
-    r->index = index;
     r->receiver = c->names->receiver(c->names->owner, conf->receiver);
     r->primary = primary;
     r->is_escalation = false;
@@ -165,12 +155,10 @@ static bool add_escalation(struct compiler *c, const struct route *parent, size_
                            struct route **ret)
 {
     const struct overlay_entry *e = parent->receiver->escalations.items[place];
-    struct route *r = *ret = route_new(c);
+    struct route *r = *ret = route_new(c, parent);
     if (!r)
         return false;
-    uint32_t index = r->index;
-    *r = *parent;
-    r->index = index;
+
     r->parent = parent;
     r->node = e->node;
     r->child_count = r->written_count = 0;
@@ -187,7 +175,7 @@ static bool compile(struct compiler *c, const struct config_route *written,
                     const struct route *parent, size_t place, struct route **ret)
 {
     c->current = written->node;
-    struct route *r = *ret = route_new(c);
+    struct route *r = *ret = route_new(c, &(struct route){0});
     if (!r)
         return false;
     r->parent = parent;
@@ -201,7 +189,7 @@ static bool compile(struct compiler *c, const struct config_route *written,
     assert(r->receiver);
     inherit(r, written, parent);
     if (written->has_group_by)
-        r->group_by = sorted(&r->group_by, c->mem);
+        r->group_by = config_sorted_names(&r->group_by, c->mem);
     r->labels =
         parent ? yaml_str_map_merge(parent->labels, written->labels, c->mem) : written->labels;
     r->mute_names = written->mute_intervals;

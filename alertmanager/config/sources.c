@@ -8,6 +8,7 @@
 #include "base/core/path.h"
 #include "base/env/files.h"
 #include "base/text/yaml/yaml_expand.h"
+#include "notify/text_map.h"
 
 // ---- the files of the patterns -----------------------------------------------------------------
 
@@ -19,11 +20,6 @@ struct includes {
     struct str_list matches; // all files of the latest pattern
 };
 
-static bool is_path(const void *item, const void *key)
-{
-    return str_eq(*(const str *)item, *(const str *)key);
-}
-
 static str without_dot(str path)
 {
     while (str_starts(path, S("./")))
@@ -33,13 +29,10 @@ static str without_dot(str path)
 
 static bool is_new(struct includes *in, str path)
 {
+    size_t count = in->seen.count;
     path = without_dot(path);
-    if (map_find(&in->seen, xxh64(path), is_path, &path))
-        return false;
-    str *kept = arena_new(in->mem, str);
-    *kept = path;
-    map_insert(&in->seen, xxh64(path), kept);
-    return true;
+    text_map_get(&in->seen, xxh64(path), path, SIZE_MAX, sizeof(str), in->mem);
+    return in->seen.count > count;
 }
 
 // Returns the last part of the path, and removes it.
@@ -65,8 +58,7 @@ static bool is_hidden(str path, str pattern)
 
 static bool has_wildcard(str pattern)
 {
-    return str_find(pattern, '*') != STR_NONE || str_find(pattern, '?') != STR_NONE ||
-           str_find(pattern, '[') != STR_NONE;
+    return str_find_any(pattern, 0, "*?[") != STR_NONE;
 }
 
 static bool is_named(const struct includes *in, str path)
@@ -332,7 +324,7 @@ static uint64_t digest_now(struct env *env, struct str_list paths)
 uint64_t config_files_digest_now(struct env *env, str path, struct str_list includes,
                                  struct str_list templates)
 {
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct includes in = {.env = env, .mem = &mem, .patterns = includes};
     struct str_list paths = {&path, 1};
     uint64_t sum = digest_now(env, paths);
@@ -347,6 +339,5 @@ uint64_t config_files_digest_now(struct env *env, str path, struct str_list incl
             sum += digest_now(env, paths);
     }
     map_done(&in.seen);
-    arena_done(&mem);
     return sum;
 }

@@ -33,10 +33,6 @@ struct silences;
 #define SILENCE_MATCHERS_MAX 1000
 #define SILENCE_STEP_MAX     DUR_MS(1)
 
-struct silence_annotation {
-    str key, value;
-};
-
 struct silence_occurrence {
     time_ns starts_at, ends_at;
     time_ns valid_until; // from then on, the entry may have another current or next occurrence
@@ -61,8 +57,8 @@ struct silence {
     time_ns starts_at, ends_at, updated_at;
     time_ns expires_at; // ends_at + retention, when it is garbage collected; may be TIME_UNSET
     str created_by, comment;
-    str user; // as the web server authenticated it; may be empty
-    const struct silence_annotation *annotations; // sorted by key
+    str user;                        // as the web server authenticated it; may be empty
+    const struct label *annotations; // sorted by key
     size_t annotation_count;
     bool is_inert;         // the silence is invalid: it is stored and forwarded, but mutes nothing
     const char *inert_why; // "invalid matcher", "no matchers", …; NULL unless inert
@@ -112,7 +108,7 @@ struct silences_stats {
     size_t inert;
     size_t indexed_sets; // matcher sets of pending and active silences
     size_t cached;       // label sets in the cache
-    uint64_t queries, query_errors;
+    uint64_t queries;
     uint64_t evaluated; // silences tried against label sets
     uint64_t skipped;   // silences not tried thanks to the cache or the index
     // Silences with invalid matchers: those loaded from disk, and those from any other source.
@@ -152,7 +148,7 @@ struct silence_input {
     time_ns starts_at; // TIME_UNSET: now
     time_ns ends_at;   // TIME_UNSET is invalid
     str created_by, comment, user;
-    const struct silence_annotation *annotations; // the keys must be unique
+    const struct label *annotations; // the keys must be unique
     size_t annotation_count;
 };
 
@@ -191,8 +187,8 @@ const struct silence *silences_set(struct silences *s, const struct silence_inpu
 
 // Expires a silence at once, regardless of limits and of the disk. on_done is called when the write
 // has ended, never with an error, and also if the silence had already expired.
-// If this returns false, on_done is not called. Errors: ERR_NOT_FOUND "silence not found", and
-// ERR_INVALID for a configured silence.
+// on_done may be NULL, and is not called if this returns false. Errors: ERR_NOT_FOUND "silence not
+// found", and ERR_INVALID for a configured silence.
 bool silences_expire(struct silences *s, str id, file_done_fn *on_done, void *owner,
                      struct err *err);
 // Cancels the pending on_done callbacks to `owner`. The changes that it has requested are still
@@ -238,24 +234,8 @@ struct silence_ids {
 // garbage collection finds that it holds the only one.
 bool silences_mutes(struct silences *s, struct labels *l, struct silence_ids *ret);
 
-#define SILENCE_STATE_BIT(state) (1u << (state))
-#define SILENCE_STATES_ALL       7u
-
-struct silences_query {
-    bool has_ids;
-    const str *ids; // unknown ones are skipped; an empty list is an error
-    size_t id_count;
-    unsigned states;               // SILENCE_STATE_BIT(…) | …; 0: all
-    const struct labels *matching; // only silences that match this label set; NULL: all
-    bool has_since;
-    uint64_t since; // only silences changed after this version; cannot be combined with ids
-};
-
-// Returns the selected silences in insertion order, in an array in `mem`. ret_version (may be NULL)
-// gets the value to pass as `since` in the next query.
-bool silences_query(struct silences *s, const struct silences_query *q, struct arena *mem,
-                    const struct silence ***ret, size_t *ret_count, uint64_t *ret_version,
-                    struct err *err);
+// Returns all silences in insertion order, in an array in `mem`.
+const struct silence **silences_list(struct silences *s, struct arena *mem, size_t *ret_count);
 
 // Counts the silences in each state. `ret` is indexed by enum silence_state.
 void silences_count(struct silences *s, size_t ret[3]);

@@ -14,15 +14,9 @@ enum silence_state silence_state(const struct silence *s, time_ns now)
 
 str silence_state_str(enum silence_state state)
 {
-    switch (state) {
-    case SILENCE_ACTIVE:
-        return S("active");
-    case SILENCE_PENDING:
-        return S("pending");
-    case SILENCE_EXPIRED:
-        return S("expired");
-    }
-    return S("");
+    static const char *const NAMES[] = {
+        [SILENCE_ACTIVE] = "active", [SILENCE_PENDING] = "pending", [SILENCE_EXPIRED] = "expired"};
+    return str_c(NAMES[state]);
 }
 
 bool silence_matches(const struct silence *s, const struct labels *l)
@@ -74,19 +68,11 @@ static int listed_cmp(const void *a, const void *b)
     const struct listed *x = a, *y = b;
     int order =
         (x->silence->entry != NULL) - (y->silence->entry != NULL) ?: (int)x->state - (int)y->state;
-    if (order == 0) {
-        switch (x->state) {
-        case SILENCE_ACTIVE:
-            order = time_cmp(x->silence->ends_at, y->silence->ends_at);
-            break;
-        case SILENCE_PENDING:
-            order = time_cmp(x->silence->starts_at, y->silence->starts_at);
-            break;
-        case SILENCE_EXPIRED:
-            order = time_cmp(y->silence->ends_at, x->silence->ends_at);
-            break;
-        }
-    }
+    if (order == 0)
+        order = x->state == SILENCE_ACTIVE ? time_cmp(x->silence->ends_at, y->silence->ends_at)
+                : x->state == SILENCE_PENDING
+                    ? time_cmp(x->silence->starts_at, y->silence->starts_at)
+                    : time_cmp(y->silence->ends_at, x->silence->ends_at);
     return order ? order : (x->at > y->at) - (x->at < y->at);
 }
 
@@ -94,14 +80,13 @@ void silences_sort_for_list(const struct silence **items, size_t count, time_ns 
 {
     if (count < 2)
         return;
-    struct arena mem = {0};
+    defer(arena_done) struct arena mem = {0};
     struct listed *listed = arena_array(&mem, struct listed, count);
     for (size_t i = 0; i < count; i++)
         listed[i] = (struct listed){items[i], silence_state(items[i], now), i};
     qsort(listed, count, sizeof(*listed), listed_cmp);
     for (size_t i = 0; i < count; i++)
         items[i] = listed[i].silence;
-    arena_done(&mem);
 }
 
 // ---- updates in place ---------------------------------------------------------------------------
@@ -234,7 +219,7 @@ static bool check_texts(const struct silence_input *in, struct err *err)
     bool is_valid = utf8_is_valid(in->created_by) && utf8_is_valid(in->comment);
     for (size_t i = 0; i < in->annotation_count; i++)
         is_valid &=
-            utf8_is_valid(in->annotations[i].key) && utf8_is_valid(in->annotations[i].value);
+            utf8_is_valid(in->annotations[i].name) && utf8_is_valid(in->annotations[i].value);
     return is_valid || err_set(err, ERR_INVALID, "author, comment or annotations are not UTF-8");
 }
 

@@ -12,20 +12,15 @@
 
 // ---- validity of texts --------------------------------------------------------------------------
 
-static bool texts_are_utf8(const ProtobufCBinaryData *const *texts, size_t count)
+static bool is_utf8(ProtobufCBinaryData text)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (!utf8_is_valid(pb_str(*texts[i])))
-            return false;
-    }
-    return true;
+    return utf8_is_valid(pb_str(text));
 }
 
 static bool matchers_are_utf8(Silencepb__Matcher *const *items, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        const ProtobufCBinaryData *texts[] = {&items[i]->name, &items[i]->pattern};
-        if (!texts_are_utf8(texts, ARRAY_LEN(texts)))
+        if (!is_utf8(items[i]->name) || !is_utf8(items[i]->pattern))
             return false;
     }
     return true;
@@ -54,12 +49,10 @@ static str annotation_value(const Silencepb__AnnotationEntry *a)
 
 static bool silence_is_utf8(const Silencepb__Silence *s)
 {
-    const ProtobufCBinaryData *texts[] = {&s->id, &s->created_by, &s->comment};
-    if (!texts_are_utf8(texts, ARRAY_LEN(texts)))
+    if (!is_utf8(s->id) || !is_utf8(s->created_by) || !is_utf8(s->comment))
         return false;
     for (size_t i = 0; i < s->n_comments; i++) {
-        const ProtobufCBinaryData *both[] = {&s->comments[i]->author, &s->comments[i]->comment};
-        if (!texts_are_utf8(both, ARRAY_LEN(both)))
+        if (!is_utf8(s->comments[i]->author) || !is_utf8(s->comments[i]->comment))
             return false;
     }
     for (size_t i = 0; i < s->n_annotations; i++) {
@@ -97,25 +90,19 @@ static void modernise(Silencepb__Silence *s, struct arena *mem)
     }
 }
 
+static const Silencepb__Matcher__Type TYPES[] = {[MATCH_EQ] = SILENCEPB__MATCHER__TYPE__EQUAL,
+                                                 [MATCH_NE] = SILENCEPB__MATCHER__TYPE__NOT_EQUAL,
+                                                 [MATCH_RE] = SILENCEPB__MATCHER__TYPE__REGEXP,
+                                                 [MATCH_NRE] =
+                                                     SILENCEPB__MATCHER__TYPE__NOT_REGEXP};
+
+// An unknown type gives MATCH_EQ and false.
 static bool op_read(Silencepb__Matcher__Type type, enum matcher_op *ret)
 {
-    *ret = MATCH_EQ;
-    switch (type) {
-    case SILENCEPB__MATCHER__TYPE__EQUAL:
-        return true;
-    case SILENCEPB__MATCHER__TYPE__REGEXP:
-        *ret = MATCH_RE;
-        return true;
-    case SILENCEPB__MATCHER__TYPE__NOT_EQUAL:
-        *ret = MATCH_NE;
-        return true;
-    case SILENCEPB__MATCHER__TYPE__NOT_REGEXP:
-        *ret = MATCH_NRE;
-        return true;
-    case _SILENCEPB__MATCHER__TYPE_IS_INT_SIZE:
-        break;
-    }
-    return false;
+    *ret = MATCH_NRE;
+    while (*ret > MATCH_EQ && TYPES[*ret] != type)
+        --*ret;
+    return TYPES[*ret] == type;
 }
 
 static void make_inert(struct silence *s, const char *why)
@@ -174,39 +161,16 @@ static str text_in_record(const struct silence_stored *s, str text)
     return str_slice(s->record, at, at + text.n);
 }
 
-struct annotation_at {
-    struct silence_annotation pair;
-    size_t at;
-};
-
-static int annotation_cmp(const void *a, const void *b)
+static void annotations_read(struct silence_stored *s, const Silencepb__Silence *in)
 {
-    const struct annotation_at *x = a, *y = b;
-    int order = str_cmp(x->pair.key, y->pair.key);
-    return order ? order : (x->at > y->at) - (x->at < y->at);
-}
-
-static void annotations_read(struct silence_stored *s, const Silencepb__Silence *in,
-                             struct arena *scratch)
-{
-    size_t given = in->n_annotations, count = 0;
-    if (given == 0)
+    if (in->n_annotations == 0)
         return;
-    struct annotation_at *sorted = arena_array(scratch, struct annotation_at, given);
-    for (size_t i = 0; i < given; i++) {
-        const Silencepb__AnnotationEntry *a = in->annotations[i];
-        sorted[i] = (struct annotation_at){{annotation_key(a), annotation_value(a)}, i};
-    }
-    qsort(sorted, given, sizeof(*sorted), annotation_cmp);
-    struct silence_annotation *out = arena_array(&s->mem, struct silence_annotation, given);
-    for (size_t i = 0; i < given; i++) { // if a key repeats, the last value wins
-        if (i + 1 < given && str_eq(sorted[i].pair.key, sorted[i + 1].pair.key))
-            continue;
-        out[count++] = (struct silence_annotation){text_in_record(s, sorted[i].pair.key),
-                                                   text_in_record(s, sorted[i].pair.value)};
-    }
-    s->pub.annotations = out;
-    s->pub.annotation_count = count;
+    struct label *all = arena_array(&s->mem, struct label, in->n_annotations);
+    for (size_t i = 0; i < in->n_annotations; i++)
+        all[i] = (struct label){text_in_record(s, annotation_key(in->annotations[i])),
+                                text_in_record(s, annotation_value(in->annotations[i]))};
+    s->pub.annotations = all;
+    s->pub.annotation_count = label_sort_unique(all, in->n_annotations);
 }
 
 // An absent timestamp means 1970, as in upstream.
@@ -215,7 +179,7 @@ static time_ns timestamp_read(const Silencepb__Timestamp *t)
     return t ? pb_time(t->seconds, t->nanos) : 0;
 }
 
-static struct silence_stored *stored_make(const Silencepb__MeshSilence *m, struct arena *scratch)
+static struct silence_stored *stored_make(const Silencepb__MeshSilence *m)
 {
     const Silencepb__Silence *in = m->silence;
     struct silence_stored *s = mem_new(struct silence_stored);
@@ -232,7 +196,7 @@ static struct silence_stored *stored_make(const Silencepb__MeshSilence *m, struc
     s->pub.ends_at = timestamp_read(in->ends_at);
     s->pub.updated_at = timestamp_read(in->updated_at);
     s->pub.expires_at = m->expires_at ? timestamp_read(m->expires_at) : TIME_UNSET;
-    annotations_read(s, in, scratch);
+    annotations_read(s, in);
     sets_read(s, in);
     return s;
 }
@@ -258,7 +222,7 @@ struct silence_stored *silence_decode(str record, struct arena *scratch, struct 
                 STORE_RECORD_BYTES_MAX);
         return NULL;
     }
-    return stored_make(m, scratch);
+    return stored_make(m);
 }
 
 void silence_stored_free(struct silence_stored *s)
@@ -283,21 +247,6 @@ static Silencepb__Timestamp *timestamp_write(time_ns t, struct arena *mem)
     return out;
 }
 
-static Silencepb__Matcher__Type op_write(enum matcher_op op)
-{
-    switch (op) {
-    case MATCH_EQ:
-        return SILENCEPB__MATCHER__TYPE__EQUAL;
-    case MATCH_NE:
-        return SILENCEPB__MATCHER__TYPE__NOT_EQUAL;
-    case MATCH_RE:
-        return SILENCEPB__MATCHER__TYPE__REGEXP;
-    case MATCH_NRE:
-        return SILENCEPB__MATCHER__TYPE__NOT_REGEXP;
-    }
-    return SILENCEPB__MATCHER__TYPE__EQUAL;
-}
-
 static Silencepb__MatcherSet *set_write(const struct silence_matcher_set *in, struct arena *mem)
 {
     Silencepb__MatcherSet *set = arena_new(mem, Silencepb__MatcherSet);
@@ -307,20 +256,19 @@ static Silencepb__MatcherSet *set_write(const struct silence_matcher_set *in, st
     for (size_t i = 0; i < in->count; i++) {
         Silencepb__Matcher *m = set->matchers[i] = arena_new(mem, Silencepb__Matcher);
         silencepb__matcher__init(m);
-        m->type = op_write(in->items[i].op);
+        m->type = TYPES[in->items[i].op];
         m->name = pb_bytes(in->items[i].name);
         m->pattern = pb_bytes(in->items[i].value);
     }
     return set;
 }
 
-static Silencepb__AnnotationEntry *annotation_write(const struct silence_annotation *in,
-                                                    struct arena *mem)
+static Silencepb__AnnotationEntry *annotation_write(const struct label *in, struct arena *mem)
 {
     Silencepb__AnnotationEntry *a = arena_new(mem, Silencepb__AnnotationEntry);
     silencepb__annotation_entry__init(a);
     a->has_key_case = SILENCEPB__ANNOTATION_ENTRY__HAS_KEY_KEY;
-    a->key = pb_bytes(in->key);
+    a->key = pb_bytes(in->name);
     a->has_value_case = SILENCEPB__ANNOTATION_ENTRY__HAS_VALUE_VALUE;
     a->value = pb_bytes(in->value);
     return a;

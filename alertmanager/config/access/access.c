@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "alertmanager/config/finding.h"
+#include "alertmanager/config/tables.h"
 #include "base/text/unicode.h"
 
 #define SECRET_BYTES_MIN 16
@@ -32,50 +34,37 @@ const char *access_role_name(enum access_role role)
 
 static const struct yaml_field GRANT_FIELDS[] = {
     YAML_FIELD(struct access_grant, role_name, "role", YAML_T_STR),
-    YAML_FIELD(struct access_grant, logins, "logins", YAML_T_STRS),
-    YAML_FIELD(struct access_grant, users, "users", YAML_T_STRS),
-    YAML_FIELD(struct access_grant, groups, "groups", YAML_T_STRS),
+    FIELD(access_grant, logins, YAML_T_STRS),
+    FIELD(access_grant, users, YAML_T_STRS),
+    FIELD(access_grant, groups, YAML_T_STRS),
     YAML_FIELD(struct access_grant, is_for_anonymous, "anonymous", YAML_T_BOOL),
-    YAML_FIELD(struct access_grant, keeps_author, "keeps_author", YAML_T_BOOL),
-    YAML_FIELD(struct access_grant, silences_need, "silences_need", YAML_T_STR_MAP),
+    FIELD(access_grant, keeps_author, YAML_T_BOOL),
+    FIELD(access_grant, silences_need, YAML_T_STR_MAP),
     {0},
 };
-static const struct yaml_struct GRANT_YAML = {.type_name = "grant",
-                                              .bytes = sizeof(struct access_grant),
-                                              .fields = GRANT_FIELDS,
-                                              YAML_KEEPS_NODE(struct access_grant, node)};
+static const struct yaml_struct GRANT_YAML =
+    TABLE(access_grant, "grant", GRANT_FIELDS, YAML_KEEPS_NODE(struct access_grant, node));
 
 static const struct yaml_field PROXY_FIELDS[] = {
-    YAML_FIELD(struct access_proxy, logins, "logins", YAML_T_STRS),
-    YAML_FIELD(struct access_proxy, secret, "secret", YAML_T_SECRET),
-    YAML_FIELD(struct access_proxy, groups_header, "groups_header", YAML_T_STR),
+    FIELD(access_proxy, logins, YAML_T_STRS),
+    FIELD(access_proxy, secret, YAML_T_SECRET),
+    FIELD(access_proxy, groups_header, YAML_T_STR),
     {0},
 };
-static const struct yaml_struct PROXY_YAML = {.type_name = "proxy",
-                                              .bytes = sizeof(struct access_proxy),
-                                              .fields = PROXY_FIELDS,
-                                              YAML_KEEPS_NODE(struct access_proxy, node)};
+static const struct yaml_struct PROXY_YAML =
+    TABLE(access_proxy, "proxy", PROXY_FIELDS, YAML_KEEPS_NODE(struct access_proxy, node));
 
 static const struct yaml_field RULES_FIELDS[] = {
-    YAML_FIELD(struct access_rules, proxy, "proxy", YAML_T_STRUCT, .sub = &PROXY_YAML),
-    YAML_FIELD(struct access_rules, grants, "grants", YAML_T_LIST, .sub = &GRANT_YAML),
+    FIELD(access_rules, proxy, YAML_T_STRUCT, .sub = &PROXY_YAML),
+    FIELD(access_rules, grants, YAML_T_LIST, .sub = &GRANT_YAML),
     {0},
 };
-const struct yaml_struct ACCESS_YAML = {
-    .type_name = "access file", .bytes = sizeof(struct access_rules), .fields = RULES_FIELDS};
+const struct yaml_struct ACCESS_YAML = TABLE(access_rules, "access file", RULES_FIELDS);
 
 // Fails with the line of the mapping's `key`, or of the mapping itself if it lacks that key.
 #define fail_at(err, mapping, key, format, ...)                                                    \
-    err_set(err, ERR_INVALID, "line %u: " format, line_of(mapping, key), ##__VA_ARGS__)
-
-static unsigned line_of(const struct yaml_node *mapping, const char *key)
-{
-    for (size_t i = 0; mapping->kind == YAML_MAPPING && i < mapping->count; i++) {
-        if (str_eq(mapping->members[i].key->text, str_c(key)))
-            return mapping->members[i].key->line;
-    }
-    return MAX(mapping->line, 1u);
-}
+    err_set(err, ERR_INVALID, "line %u: " format, MAX(config_key_node(mapping, key)->line, 1u),    \
+            ##__VA_ARGS__)
 
 static struct access_grant *grant_at(const struct access_rules *rules, size_t index)
 {
@@ -390,17 +379,6 @@ static const str *find_misplaced_login(const struct webconf *web, const struct a
     return NULL;
 }
 
-static void report_misplaced_login(const struct access_grant *g, str login,
-                                   access_mistake_fn *on_mistake, void *owner)
-{
-    struct err mistake = ERR_INIT;
-    fail_at(&mistake, g->node, "users",
-            "\"%.*s\" has a password in the web configuration, so it belongs in logins; users are "
-            "people whom the proxy names",
-            STR(login));
-    on_mistake(owner, &mistake);
-}
-
 static void report_logins(const struct yaml_node *mapping, struct str_list logins,
                           const struct webconf *web, access_mistake_fn *on_mistake, void *owner)
 {
@@ -435,8 +413,14 @@ void access_find_unusable_logins(const struct access_rules *rules, const struct 
         const struct access_grant *g = grant_at(rules, i);
         report_logins(g->node, g->logins, web, on_mistake, owner);
         const str *misplaced = find_misplaced_login(web, g);
-        if (misplaced)
-            report_misplaced_login(g, *misplaced, on_mistake, owner);
+        if (misplaced) {
+            struct err mistake = ERR_INIT;
+            fail_at(&mistake, g->node, "users",
+                    "\"%.*s\" has a password in the web configuration, so it belongs in logins; "
+                    "users are people whom the proxy names",
+                    STR(*misplaced));
+            on_mistake(owner, &mistake);
+        }
         if (g->is_for_anonymous && !admits_anonymous(web))
             report_anonymous(g->node, "anonymous", on_mistake, owner);
     }

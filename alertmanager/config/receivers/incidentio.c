@@ -10,9 +10,8 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
     const struct incidentio_conf *c = to;
     const struct http_conf *http = c->base.written_http;
     bool has_token = c->alert_source_token.n || c->alert_source_token_file.n;
-    if (!check_exactly_one(b, c->url.is_set, c->url_file.n > 0, "url", "url_file") ||
-        !check_at_most_one(b, c->alert_source_token, c->alert_source_token_file,
-                           "alert_source_token & alert_source_token_file"))
+    if (!check_exactly_one(b, c->url.is_set, c->url_file.n > 0, "url") ||
+        !check_not_both(b, c->alert_source_token, c->alert_source_token_file, "alert_source_token"))
         return false;
     if (http && http->authorization && has_token)
         return yaml_fail(b, "cannot specify alert_source_token or alert_source_token_file when "
@@ -33,26 +32,20 @@ static bool open_token_file(struct env *env, void *conf, UNUSED struct arena *me
            err_wrap(err, "failed to read alert_source_token_file");
 }
 
-#define FIELD(member, type, ...)                                                                   \
-    YAML_FIELD(struct incidentio_conf, member, #member, type, __VA_ARGS__)
-
 static const struct yaml_field FIELDS[] = {
     SEND_RESOLVED(incidentio_conf),
     HTTP_CONFIG(incidentio_conf),
-    FIELD(url, YAML_T_CUSTOM, YAML_URL),
-    YAML_FIELD(struct incidentio_conf, url_file, "url_file", YAML_T_STR),
-    FIELD(alert_source_token, YAML_T_SECRET, OMIT),
-    FIELD(alert_source_token_file, YAML_T_STR, OMIT),
-    YAML_FIELD(struct incidentio_conf, max_alerts, "max_alerts", YAML_T_UINT),
+    FIELD(incidentio_conf, url, YAML_T_CUSTOM, YAML_URL),
+    FIELD(incidentio_conf, url_file, YAML_T_STR),
+    FIELD(incidentio_conf, alert_source_token, YAML_T_SECRET, OMIT),
+    OPTIONAL_TEXT(incidentio_conf, alert_source_token_file),
+    FIELD(incidentio_conf, max_alerts, YAML_T_UINT),
     REQUEST_TIMEOUT(incidentio_conf),
-    FIELD(metadata, YAML_T_STR_MAP, OMIT, TEMPLATE),
+    FIELD(incidentio_conf, metadata, YAML_T_STR_MAP, OMIT, TEMPLATE),
     {0},
 };
-const struct yaml_struct INCIDENTIO_YAML = {.type_name = "incidentio.plain",
-                                            .bytes = sizeof(struct incidentio_conf),
-                                            .fields = FIELDS,
-                                            .set_defaults = receiver_defaults,
-                                            .check = check};
+const struct yaml_struct INCIDENTIO_YAML = TABLE(incidentio_conf, "incidentio.plain", FIELDS,
+                                                 .set_defaults = receiver_defaults, .check = check);
 
 const struct receiver_kind RECEIVER_INCIDENTIO = {
     .ops = &INCIDENTIO_OPS,
