@@ -12,15 +12,6 @@ static inline void json_put_pair(struct json_writer *w, str key, str value)
     json_put_str(w, value);
 }
 
-static inline void json_put_label_array(struct json_writer *w, const struct label *items,
-                                        size_t count)
-{
-    json_object_begin(w);
-    for (size_t i = 0; i < count; i++)
-        json_put_pair(w, items[i].name, items[i].value);
-    json_object_end(w);
-}
-
 static inline void json_put_str_map(struct json_writer *w, const struct yaml_str_map *map)
 {
     json_object_begin(w);

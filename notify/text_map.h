@@ -4,17 +4,12 @@
 #include "base/core/arena.h"
 #include "base/core/map.h"
 
-static inline bool text_map_eq(const void *item, const void *key)
-{
-    return str_eq(*(const str *)item, *(const str *)key);
-}
-
 // Returns the item with this key. If there is none, it adds a zeroed one with a copy of the key, or
 // returns NULL if the map has `count_max` items.
 static inline void *text_map_get(struct map *m, uint64_t hash, str key, size_t count_max,
                                  size_t item_bytes, struct arena *mem)
 {
-    str *item = map_find(m, hash, text_map_eq, &key);
+    str *item = map_find(m, hash, map_eq_str, &key);
     if (item || m->count >= count_max)
         return item;
     item = arena_alloc(mem, item_bytes);

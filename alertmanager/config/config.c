@@ -10,7 +10,6 @@
 #include "base/core/path.h"
 #include "base/env/files.h"
 #include "base/text/unicode.h"
-#include "notify/text_map.h"
 
 // The lists that both the main file and an included one may have.
 #define RULES(struct_, member)                                                                     \
@@ -166,12 +165,12 @@ bool config_may_inhibit(const struct config *c, const struct labels *labels)
 
 const struct config_receiver *config_find_receiver(const struct config *c, str name)
 {
-    return map_find(&c->receivers_by_name, config_name_hash(name), text_map_eq, &name);
+    return map_find(&c->receivers_by_name, config_name_hash(name), map_eq_str, &name);
 }
 
 const struct named_interval *config_find_interval(const struct config *c, str name)
 {
-    return map_find(&c->intervals_by_name, config_name_hash(name), text_map_eq, &name);
+    return map_find(&c->intervals_by_name, config_name_hash(name), map_eq_str, &name);
 }
 
 // ---- compiling ---------------------------------------------------------------------------------

@@ -426,10 +426,9 @@ void buf_put_labels(struct buf *b, const struct labels *l)
     buf_put_c(b, '}');
 }
 
-void json_member_labels(struct json_writer *w, const char *key, const struct label *labels,
-                        size_t count)
+void json_put_label_array(struct json_writer *w, const struct label *labels, size_t count)
 {
-    json_member_object(w, key);
+    json_object_begin(w);
     for (size_t i = 0; i < count; i++) {
         json_put_key(w, labels[i].name);
         json_put_str(w, labels[i].value);

@@ -145,8 +145,7 @@ int labels_cmp(const struct labels *a, const struct labels *b);
 // Writes {name="value", other="…"}. Values are quoted as in Go; names are not quoted.
 void buf_put_labels(struct buf *b, const struct labels *l);
 void json_put_labels(struct json_writer *w, const struct labels *l); // as an object
-void json_member_labels(struct json_writer *w, const char *key, const struct label *labels,
-                        size_t count);
+void json_put_label_array(struct json_writer *w, const struct label *labels, size_t count);
 
 // ---- names --------------------------------------------------------------------------------------
 

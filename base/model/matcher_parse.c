@@ -134,9 +134,12 @@ bool matchers_parse(const struct matcher_parser *p, str input, struct arena *mem
     struct matchers utf8, classic;
     struct err utf8_err = ERR_INIT;
     bool has_utf8 = matchers_parse_utf8(input, mem, &utf8, &utf8_err);
+    struct arena_mark mark = arena_mark(mem);
     bool has_classic = matchers_parse_classic(input, mem, &classic, err);
     const struct matchers *chosen =
         choose(p, input, has_utf8 ? &utf8 : NULL, &utf8_err, has_classic ? &classic : NULL, err);
+    if (chosen == &utf8)
+        arena_rewind(mem, mark);
     if (chosen)
         *ret = *chosen;
     return chosen != NULL;

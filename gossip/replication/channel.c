@@ -225,8 +225,8 @@ size_t channel_peer_count(const struct channel *ch)
 bool channel_is_extended(const struct channel *ch)
 {
     uint64_t shared = ch->extension;
-    list_each (node, &ch->cursors)
-        shared &= cursor_at(node)->peer->meta.features;
+    list_each_item (struct peer_cursor, cursor, &ch->cursors, node)
+        shared &= cursor->peer->meta.features;
     return shared != 0;
 }
 

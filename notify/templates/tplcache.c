@@ -4,7 +4,6 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/core/map.h"
-#include "notify/text_map.h"
 
 struct compiled {
     str text;
@@ -46,7 +45,7 @@ size_t tplcache_count(const struct tplcache *c)
 static const struct compiled *find_or_compile(struct tplcache *c, str text)
 {
     uint64_t hash = fnv1a64(FNV1A64_INIT, text); // unseeded: only the operator chooses texts
-    struct compiled *t = map_find(&c->texts, hash, text_map_eq, &text);
+    struct compiled *t = map_find(&c->texts, hash, map_eq_str, &text);
     if (t)
         return t;
     if (c->texts.count >= TPLCACHE_TEXTS_MAX || c->mem.used_bytes + text.n > TPLCACHE_BYTES_MAX)

@@ -369,7 +369,8 @@ static void put_notifier(struct api *a, struct notifier *n)
 {
     json_object_begin(&a->w);
     json_member_str(&a->w, "address", n->shown);
-    json_member_labels(&a->w, "labels", n->opt.labels, n->opt.label_count);
+    json_put_key(&a->w, S("labels"));
+    json_put_label_array(&a->w, n->opt.labels, n->opt.label_count);
     json_member_str(&a->w, "lastError", str_c(n->last_error));
     if (env_mono(a->v->env) < n->shedding.shown_until)
         json_member_str(&a->w, "lastRejection", str_c(n->shedding.cause));

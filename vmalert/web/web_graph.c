@@ -152,7 +152,8 @@ static void put_head(struct graph *g, const struct subject *s, const struct thre
 static void put_series(struct json_writer *w, const struct series *s)
 {
     json_object_begin(w);
-    json_member_labels(w, "labels", s->labels, s->label_count);
+    json_put_key(w, S("labels"));
+    json_put_label_array(w, s->labels, s->label_count);
     json_member_array(w, "points");
     for (size_t i = 0; i < MIN(s->sample_count, (size_t)2 * WEB_GRAPH_STEPS_MAX); i++) {
         json_array_begin(w);

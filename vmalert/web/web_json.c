@@ -65,7 +65,8 @@ void api_put_alert(struct api *a, const struct group *g, const struct alerting_r
         json_put_key(w, S("labels"));
         json_put_labels(w, alert->labels);
     }
-    json_member_labels(w, "annotations", alert->annotations, alert->annotation_count);
+    json_put_key(w, S("annotations"));
+    json_put_label_array(w, alert->annotations, alert->annotation_count);
     put_time(a, "activeAt", alert->active_at);
     json_member_id(w, "id", alert->id);
     json_member_id(w, "rule_id", r->rule.conf->id);

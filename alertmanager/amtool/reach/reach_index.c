@@ -6,12 +6,12 @@
 
 struct reach_name *reach_find_name(const struct reach *r, str text)
 {
-    return map_find(&r->names_by_text, xxh64(text), text_map_eq, &text);
+    return map_find(&r->names_by_text, xxh64(text), map_eq_str, &text);
 }
 
 struct reach_word *reach_find_word(const struct reach_name *n, str text)
 {
-    return map_find(&n->words, xxh64(text), text_map_eq, &text);
+    return map_find(&n->words, xxh64(text), map_eq_str, &text);
 }
 
 static struct reach_name *add_name(struct reach *r, str text)

@@ -263,8 +263,9 @@ void json_member_u64(struct json_writer *w, const char *key, uint64_t value)
 void json_member_id(struct json_writer *w, const char *key, uint64_t id)
 {
     char text[24];
-    int n = snprintf(text, sizeof(text), "%llu", (unsigned long long)id);
-    json_member_str(w, key, str_from(text, (size_t)n));
+    struct buf b = {.p = text, .cap = sizeof(text), .max = sizeof(text)};
+    buf_put_u64(&b, id);
+    json_member_str(w, key, buf_str(&b));
 }
 
 void json_member_f64(struct json_writer *w, const char *key, double value)
