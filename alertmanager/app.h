@@ -13,8 +13,8 @@
 
 // Returns the external URL without a trailing slash, and its path. If `given` is empty, the URL is
 // made from the host name and port. Errors: ERR_SYNTAX, ERR_INVALID.
-bool am_external_url(str given, str hostname, uint16_t port, struct arena *mem, str *ret,
-                     str *ret_path, struct err *err);
+bool am_external_url(str given, str hostname, uint16_t port, bool has_tls, struct arena *mem,
+                     str *ret, str *ret_path, struct err *err);
 
 // Opens, loads and starts everything. The options are copied, but their strings must outlive the
 // result. The error texts are those that upstream logs before it exits with status 1. After an

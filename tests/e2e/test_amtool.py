@@ -318,7 +318,11 @@ def secured(a):
                        cwd=world.folder, check=True, capture_output=True)
         users = "basic_auth_users: {me: '$2b$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW'}\n"  # secret
         web = world.write("web.yml", "tls_server_config: {cert_file: c.pem, key_file: k.pem}\n" + users)
-        am = world.alertmanager("tls", CONFIG, cluster=False, flags=["--web.config.file=" + web])
+        sink = world.sink()
+        config = {"route": {"receiver": "hook", "group_wait": "0s"},
+                  "receivers": [{"name": "hook", "webhook_configs": [{"url": sink.url("hook")}]}]}
+        am = world.alertmanager("tls", json.dumps(config), cluster=False, flags=["--web.config.file=" + web])
+        am.argv = [word for word in am.argv if "--web.external-url" not in word]
         Process.start(am)
         trusted = world.write("http.yml", "tls_config: {ca_file: c.pem}\nbasic_auth: {username: me, password: secret}\n")
         anonymous = world.write("anonymous.yml", "tls_config: {ca_file: c.pem}\n")
@@ -331,6 +335,10 @@ def secured(a):
         run = a.run("--alertmanager.url=https://me:secret@" + am.address, "--timeout=10m", "alert")  # reads the system's CAs
         if run.returncode != 1 or "certificate" not in run.stderr or "secret" in run.stderr:
             raise Failure("an unknown authority: %r" % run)
+        a.expect([url, "--http.config.file=" + trusted, "alert", "add", "Down"], 0, "")
+        wait_for("the notification", lambda: sink.messages, alive=[am])
+        if not sink.messages[0].body["externalURL"].startswith("https://"):
+            raise Failure("the links do not lead to the server's TLS: %r" % sink.messages[0].body)
         world.stop_all()
 
 

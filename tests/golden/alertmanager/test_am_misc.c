@@ -110,9 +110,9 @@ static const char *run_external_url(const cJSON *v, struct arena *mem)
     struct err err = ERR_INIT;
     str given = case_get_text(v, "external", mem), host, got = {0}, path;
     uint16_t port = 0;
-    bool ok =
-        (given.n || advertise_split(case_get_text(v, "listen", mem), &host, &port, &err)) &&
-        am_external_url(given, case_get_text(v, "hostname", mem), port, mem, &got, &path, &err);
+    str hostname = case_get_text(v, "hostname", mem);
+    bool ok = (given.n || advertise_split(case_get_text(v, "listen", mem), &host, &port, &err)) &&
+              am_external_url(given, hostname, port, false, mem, &got, &path, &err);
     const char *why = check_error(v, ok, &err, mem);
     bool is_same = !ok || str_eq(got, case_get_text(v, "url", mem));
     return why || is_same ? why : case_fail(mem, "%.*s", STR(got));
