@@ -174,9 +174,8 @@ void advertise_warn(struct cluster *c, const struct addr *advertise)
     if (!discovery_has_remote_peer(c) ||
         (!addr_is_unspecified(advertise) && !addr_is_loopback(advertise)))
         return;
-    log_warn(&c->log, "this node advertises itself on an unroutable address",
-             LOG_C("addr", ip_text(advertise).c));
-    log_warn(&c->log, "this node will be unreachable in the cluster");
     log_warn(&c->log,
-             "provide --cluster.advertise-address with an address that the other peers can reach");
+             "this node advertises itself on an unroutable address; peers on other machines can "
+             "reach it only with another --cluster.advertise-address",
+             LOG_C("addr", ip_text(advertise).c));
 }
