@@ -380,33 +380,53 @@ static const struct tpl_type ALERT = {
     FIELDS(ALERT_FIELDS),   METHODS(ALERT_METHODS),
 };
 
-static void alerts_at(const struct tpl_value *v, size_t i, struct tpl_value *ret)
-{
-    *ret = tpl_struct(&ALERT, (const struct tpldata_alert *)v->obj + i);
-}
-
 // Firing and Resolved return a plain list without methods, which holds pointers into the full list.
+struct alert_refs {
+    size_t listed_count;
+    const struct tpldata_alert *items[];
+};
+
 static void alert_ref_at(const struct tpl_value *v, size_t i, struct tpl_value *ret)
 {
-    *ret = tpl_struct(&ALERT, ((const struct tpldata_alert *const *)v->obj)[i]);
+    *ret = tpl_struct(&ALERT, ((const struct alert_refs *)v->obj)->items[i]);
+}
+
+static size_t alert_refs_listed(const struct tpl_value *v)
+{
+    return ((const struct alert_refs *)v->obj)->listed_count;
 }
 
 static const struct tpl_type ALERT_LIST = {NAME("[]template.Alert"), .kind = TPL_KIND_LIST,
-                                           .elem = &ALERT, .at = alert_ref_at};
+                                           .elem = &ALERT, .at = alert_ref_at,
+                                           .listed_count = alert_refs_listed};
 
+// The object of an Alerts value is the tpldata.
+static void alerts_at(const struct tpl_value *v, size_t i, struct tpl_value *ret)
+{
+    *ret = tpl_struct(&ALERT, &((const struct tpldata *)v->obj)->alerts[i]);
+}
+
+static size_t alerts_listed(const struct tpl_value *v)
+{
+    return ((const struct tpldata *)v->obj)->alert_count;
+}
+
+// The list is empty if none of its alerts is listed, so that a heading such as "Resolved:" does not
+// stand directly above "… and 250 more alerts".
 static struct tpl_value alerts_with(const struct tpl_call *call, str status)
 {
     const struct tpl_value *self = call->self;
-    const struct tpldata_alert *alerts =
-        self->obj ? (const struct tpldata_alert *)self->obj + self->first : NULL;
-    const struct tpldata_alert **kept =
-        arena_alloc(call->mem, self->count * sizeof(const struct tpldata_alert *));
+    const struct tpldata *d = self->obj;
+    struct alert_refs *kept =
+        arena_alloc(call->mem, sizeof(*kept) + self->count * sizeof(const struct tpldata_alert *));
     size_t n = 0;
-    for (size_t i = 0; alerts && i < self->count; i++) {
-        if (str_eq(alerts[i].status, status))
-            kept[n++] = &alerts[i];
+    for (size_t i = self->first; i < self->first + self->count; i++) {
+        if (!str_eq(d->alerts[i].status, status))
+            continue;
+        kept->items[n++] = &d->alerts[i];
+        kept->listed_count += i < d->alert_count;
     }
-    return tpl_list(&ALERT_LIST, kept, n);
+    return tpl_list(&ALERT_LIST, kept, kept->listed_count ? n : 0);
 }
 
 static bool alerts_firing(TPL_ARGS)
@@ -427,15 +447,15 @@ static const struct tpl_func ALERTS_METHODS[] = {
 };
 
 static const struct tpl_type ALERTS = {
-    NAME("template.Alerts"), .kind = TPL_KIND_LIST, .is_named = true,
-    .elem = &ALERT,          .at = alerts_at,       METHODS(ALERTS_METHODS),
+    NAME("template.Alerts"), .kind = TPL_KIND_LIST,         .is_named = true,        .elem = &ALERT,
+    .at = alerts_at,         .listed_count = alerts_listed, METHODS(ALERTS_METHODS),
 };
 
 // ---- Data -------------------------------------------------------------------------------------
 
 GETTER(tpldata, data_receiver, tpl_str(x->receiver))
 GETTER(tpldata, data_status, tpl_str(x->status))
-GETTER(tpldata, data_alerts, tpl_list(&ALERTS, x->alerts, x->alert_count))
+GETTER(tpldata, data_alerts, tpl_list(&ALERTS, x, x->alert_count + x->unlisted_count))
 GETTER(tpldata, data_reason, tpl_str(x->notification_reason))
 GETTER(tpldata, data_group_labels, tplkv_value(&x->group_labels))
 GETTER(tpldata, data_common_labels, tplkv_value(&x->common_labels))

@@ -37,6 +37,9 @@ struct tpldata {
     str status;   // "firing", "resolved"
     const struct tpldata_alert *alerts;
     size_t alert_count;
+    // The number of further alerts in `alerts`, for which a text has no room (fit.h). A template
+    // counts them with `len`, but `range` skips them.
+    size_t unlisted_count;
     // For a shortened notification (enum notify_rest): the number of alerts that texts must count
     // besides, and the data of all alerts, which may be NULL.
     size_t rest_count;

@@ -110,6 +110,9 @@ struct tpl_type {
     // Lists: gets element i of v->obj; i already includes v->first. If NULL, obj is a tpl_value
     // array.
     void (*at)(const struct tpl_value *v, size_t i, struct tpl_value *ret);
+    // Lists: returns how many elements of v->obj are listed by `range`, printing and JSON. The
+    // others are still there for `len`, `index` and `slice`. If NULL, all are listed.
+    size_t (*listed_count)(const struct tpl_value *v);
     // Maps: gets pair i in key order. If NULL, obj is a sorted tpl_pair array.
     void (*pair_at)(const struct tpl_value *v, size_t i, struct tpl_pair *ret);
     // Maps with string keys: an optional lookup that replaces the binary search.
@@ -214,6 +217,7 @@ static inline enum tpl_kind tpl_kind_of(const struct tpl_value *v)
 size_t tpl_pairs_sort(struct tpl_pair *pairs, size_t count);
 
 void tpl_list_at(const struct tpl_value *list, size_t i, struct tpl_value *ret); // i < count
+size_t tpl_listed_count(const struct tpl_value *v); // of a list or map; see tpl_type.listed_count
 void tpl_map_at(const struct tpl_value *map, size_t i, struct tpl_pair *ret);
 bool tpl_map_find(const struct tpl_value *map, str key, struct tpl_value *ret);
 bool tpl_is_true(const struct tpl_value *v);

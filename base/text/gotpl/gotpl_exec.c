@@ -289,7 +289,7 @@ static bool range_count(struct tpl_exec *e, const struct node *n, const struct t
         return exec_fail(e, ERR_INVALID, "can't use %.*s to iterate over more than one variable",
                          STR(shown_value(e, over)));
     if (kind == TPL_KIND_LIST || kind == TPL_KIND_MAP)
-        *ret = over->count;
+        *ret = tpl_listed_count(over);
     else if (kind == TPL_KIND_INT)
         *ret = over->i > 0 ? (uint64_t)over->i : 0;
     else if (kind == TPL_KIND_UINT)

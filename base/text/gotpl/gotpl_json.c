@@ -19,7 +19,7 @@ static bool put_list(struct buf *b, const struct tpl_value *v, int depth, struct
         return true;
     }
     buf_put_c(b, '[');
-    for (size_t i = 0; i < v->count && !b->is_full; i++) {
+    for (size_t i = 0; i < tpl_listed_count(v) && !b->is_full; i++) {
         struct tpl_value element;
         tpl_list_at(v, i, &element);
         if (i > 0)

@@ -162,7 +162,7 @@ static void print_list(struct printer *p, const struct tpl_value *v, uint32_t ve
     } else {
         buf_put_c(p->b, '[');
     }
-    for (size_t i = 0; i < v->count && !p->b->is_full; i++) {
+    for (size_t i = 0; i < tpl_listed_count(v) && !p->b->is_full; i++) {
         struct tpl_value element;
         tpl_list_at(v, i, &element);
         put_separator(p, i);

@@ -80,6 +80,14 @@ void tpl_list_at(const struct tpl_value *list, size_t i, struct tpl_value *ret)
     into_slot(ret, list->type->elem);
 }
 
+size_t tpl_listed_count(const struct tpl_value *v)
+{
+    if (!v->type->listed_count || v->count == 0)
+        return v->count;
+    return CLAMP(v->type->listed_count(v), (size_t)v->first, (size_t)v->first + v->count) -
+           v->first;
+}
+
 void tpl_map_at(const struct tpl_value *map, size_t i, struct tpl_pair *ret)
 {
     assert(i < map->count);

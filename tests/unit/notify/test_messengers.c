@@ -161,6 +161,41 @@ static void telegram_counts_what_is_seen(void **state)
     attempt_rig_done(&r);
 }
 
+static void a_shortened_text_counts_all_alerts(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *message, *start, *absent;
+    } ROWS[] = {
+        {"{{ len .Alerts }}/{{ .Alerts.Firing | len }}{{ range .Alerts }} {{ .Labels.alertname }} "
+         "is down{{ end }}",
+         "600/400 n0 is down n1 is down", "n599"},
+        {"{{ range .Alerts.Firing }}{{ .Labels.alertname }} is down. {{ end }}"
+         "{{ if .Alerts.Resolved }}Resolved:{{ end }}",
+         "n0 is down. n1 is down.", "Resolved:"},
+        {"{{ if lt (len .Alerts) 5 }}{{ printf \"%3000s\" \"details\" }}{{ end }}"
+         "{{ range slice .Alerts 1 500 }}{{ .Labels.alertname }} is down. {{ end }}",
+         "n1 is down. n3 is down.", "details"},
+        {"{{ len .Alerts }} {{ toJson .Alerts }}", "600 [{", "n599"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(ROWS); i++) {
+        struct attempt_rig r;
+        struct telegram_conf conf = telegram();
+        conf.parse_mode = S("Markdown");
+        conf.message = str_c(ROWS[i].message);
+        attempt_rig_init(&r, &TELEGRAM_OPS, &conf);
+        attempt_rig_crowd(&r, 600);
+        attempt_rig_start(&r);
+        str text = telegrams_text(&r);
+        assert_true(str_starts(text, str_c(ROWS[i].start)));
+        assert_false(str_contains(text, str_c(ROWS[i].absent)));
+        assert_in_range(utf8_count(text), 3500, 4096);
+        assert_true(str_ends(text, S(" more alerts")));
+        attempt_rig_cancel(&r);
+        attempt_rig_done(&r);
+    }
+}
+
 static void telegram_says_what_would_help(void **state)
 {
     (void)state;
@@ -498,6 +533,7 @@ int test_messengers(void)
         cmocka_unit_test(telegrams_files),
         cmocka_unit_test(telegrams_templates),
         cmocka_unit_test(telegram_counts_what_is_seen),
+        cmocka_unit_test(a_shortened_text_counts_all_alerts),
         cmocka_unit_test(telegram_says_what_would_help),
         cmocka_unit_test(wechat_keeps_its_token),
         cmocka_unit_test(wechat_gets_another_token_for_a_withdrawn_one),
