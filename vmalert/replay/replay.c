@@ -224,13 +224,26 @@ static void query_failed(struct piece *p, int status, const struct err *why)
     env_timer_after(env, &p->timer, REPLAY_RETRY_PAUSE);
 }
 
+// Returns the time up to which remote write has taken all of the rule's results.
+static time_ns done_until(const struct rule_run *run)
+{
+    time_ns until = run->next;
+    for (size_t i = 0; i < run->piece_count; i++) {
+        if (run->pieces[i].is_busy)
+            until = MIN(until, run->pieces[i].start);
+    }
+    return until;
+}
+
+// A piece waits for the earlier ones, because Prometheus refuses samples that arrive out of order.
 static void push_series(void *owner)
 {
     struct piece *p = owner;
     const struct replay *r = p->run->replay;
     struct err err = ERR_INIT;
+    bool is_next = p->start == done_until(p->run);
     while (p->pushed < p->out.count) {
-        if (r->opt->is_busy(r->opt->owner)) {
+        if (!is_next || r->opt->is_busy(r->opt->owner)) {
             env_timer_after(r->shared->env, &p->timer, REPLAY_BUSY_PAUSE);
             return;
         }
@@ -459,12 +472,7 @@ struct replay_place replay_place(const struct replay *r)
     if (place.rule == r->run_count)
         return place;
     const struct rule_run *run = &r->runs[place.rule];
-    time_ns until = run->next;
-    for (size_t i = 0; i < run->piece_count; i++) {
-        if (run->pieces[i].is_busy)
-            until = MIN(until, run->pieces[i].start);
-    }
-    place.done = sub_saturated(MAX(until, run->pushed_until), r->opt->from.t);
+    place.done = sub_saturated(MAX(done_until(run), run->pushed_until), r->opt->from.t);
     return place;
 }
 

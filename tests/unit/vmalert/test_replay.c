@@ -235,6 +235,23 @@ static void failures(void **state)
     }
 }
 
+static void writes_the_pieces_in_order_of_time(void **state)
+{
+    (void)state;
+    struct world w;
+    world_init(&w);
+    struct replay *r = replay_start(&w.shared, &w.files, &w.opt, on_done, &w);
+    fake_env_advance(&w.fake, DUR_MS(100));
+    answer(&w, container_of(w.waiting.prev, struct query, node));
+    fake_env_advance(&w.fake, DUR_MS(100));
+    assert_int_equal(w.pushed, 0);
+    answer(&w, container_of(w.waiting.next, struct query, node));
+    fake_env_advance(&w.fake, DUR_MS(100));
+    assert_int_equal(w.pushed, 2);
+    replay_free(r);
+    world_done(&w);
+}
+
 static void waits_while_samples_are_on_their_way(void **state)
 {
     (void)state;
@@ -294,6 +311,7 @@ int test_replay(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(says_what_it_does),
         cmocka_unit_test(failures),
+        cmocka_unit_test(writes_the_pieces_in_order_of_time),
         cmocka_unit_test(waits_while_samples_are_on_their_way),
         cmocka_unit_test(ranges),
     };
