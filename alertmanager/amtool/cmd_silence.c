@@ -176,9 +176,10 @@ bool cmd_silence_expire(struct amtool *t, struct err *err)
         return err_set(err, ERR_INVALID, "no silence IDs specified");
     if (!client_open(&client, t, err))
         return false;
-    size_t refused_count = 0;
+    size_t at = 0, refused_count = 0;
+    bool is_stopped = false;
     struct client_call *calls = arena_array(&t->mem, struct client_call, EXPIRE_BATCH);
-    for (size_t at = 0, count; at < t->args.count; at += count) {
+    for (size_t count; at < t->args.count && !is_stopped; at += count) {
         count = at < EXPIRE_BATCH ? 1 : MIN((size_t)EXPIRE_BATCH, t->args.count - at);
         for (size_t i = 0; i < count; i++)
             calls[i] =
@@ -188,13 +189,14 @@ bool cmd_silence_expire(struct amtool *t, struct err *err)
             if (call->err.code == ERR_NONE)
                 continue;
             *err = call->err;
-            if (call->status != 400)
+            if (call->status != 400 && at < EXPIRE_BATCH)
                 return false;
+            is_stopped = is_stopped || call->status != 400;
             cmd_silence_note_refusal(t, call->id, err);
             refused_count++;
         }
     }
     return refused_count == 0 ||
-           err_set(err, ERR_INVALID, "couldn't expire %zu out of %zu silences", refused_count,
-                   t->args.count);
+           err_set(err, ERR_INVALID, "couldn't expire %zu out of %zu silences",
+                   refused_count + t->args.count - at, t->args.count);
 }

@@ -280,6 +280,10 @@ def expire_many(tool, am):
     states = [silence["status"]["state"] for silence in am.get("/api/v2/silences?filter=many%3Dyes").json()]
     if states != ["expired"] * 100:
         raise Failure("after silence expire: %r" % states)
+    unknown = ["00000000-0000-4000-8000-00000000000%d" % i for i in (1, 2)]
+    said = tool.run("silence", "expire", *ids[:40], *unknown, *ids[40:])
+    if not all(text in str(said) for text in [*unknown, "expire 40 out of 102 silences"]):
+        raise Failure("with two unknown IDs: %r" % (said,))
 
 
 def servers(a):
