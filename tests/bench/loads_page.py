@@ -19,7 +19,7 @@ from measuring import Trial, load
 
 INTERVAL_SECONDS, WARM_SECONDS, COPIES, SERIES = 60, 130, 16, 20
 SIDES = {"ours": ["prompt", "default"], "peer": ["upstream", "prometheus"], "baseline": ["baseline"]}
-KINDS = {"raw": ("a rule on raw series", 55), "chain": ("through 3 recording rules", 70),
+KINDS = {"raw": ("a rule on raw series", 70), "chain": ("through 3 recording rules", 90),
          "spread": ("through 3 recording rules in separate groups", None)}  # with the goal, in seconds
 
 

@@ -89,7 +89,8 @@ class AckLinks(OnCall):
         self.resolve(am, "h1")
         self.assertNotIn("ackURL", self.notified(lambda m: m.status == "resolved"))
         am.post_alerts([self.firing["h1"]])
-        self.assertEqual(self.view(am, token)["link"]["refired"], 1)
+        # The sink lists "resolved" before Alertmanager has read the response.
+        wait_for("the end of the link's outage", lambda: self.view(am, token)["link"]["refired"] == 1)
         self.assertEqual(self.press(am, token).status, 409)
         again = self.sink.wait(2, peer="team", status="firing")[1].body["ackURL"].split("=")[1]
         for broken in "", "x", again[:-1], again[:-2], again + "00", "0" * 28, "f" * 40:

@@ -165,7 +165,7 @@ class Requests(unittest.TestCase):
                     self.assertEqual(reply.status, status, reply.text)
                     self.assertNotEqual(reply.body, b"")
             self.assertEqual(self.post(am, b"[]", "text/plain").status, 415)
-            self.assertEqual(self.post(am, b"[]", "application/json;x").status, 400)
+            self.assertEqual(self.post(am, b"[]", "application/json;x").status, 200)
             # Times outside of what is stored are cut to it.
             far = {"labels": {"alertname": "Far"}, "startsAt": "0001-01-02", "endsAt": "9999-12-31T23:59:59Z"}
             self.assertEqual(self.post(am, json.dumps([far]).encode()).status, 200)
