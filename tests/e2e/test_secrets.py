@@ -46,7 +46,7 @@ def secret_fields(*patterns):
         text = re.sub(r"#define (.*\\\n)*.*", "", text)
         for row in re.findall(r"\b\w*(?:FIELD|WEBHOOK)\(([^()]*?(?:YAML_T_SECRET|SECRET_URL|bind_secrets|bind_proxy_headers|"
                               r"yaml_print_secret_url))", text):
-            found.add((path.stem, (re.search(r'"(\w+)"', row) or re.match(r"(\w+)", row))[1]))
+            found.add((path.stem, (re.search(r'"(\w+)"', row) or re.search(r"(\w+),\s+YAML_T_", row))[1]))
         found |= {(path.stem, name) for name in re.findall(r"\bSECRET(?:_URL)?\((\w+)\)", text)}
     return found
 
