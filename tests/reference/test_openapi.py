@@ -70,7 +70,7 @@ class Api:
 
 def route_table(path: str) -> str:
     """A source file with its path macros expanded."""
-    text = re.sub(r"\b[A-Z_]+_PATH\b", lambda match: sources.macro(match[0]), sources.read(path))
+    text = re.sub(r"\b(?:[A-Z_]+_PATH|SILENCE_HANDLER)\b", lambda match: sources.macro(match[0]), sources.read(path))
     return text.replace('" "', "")
 
 
@@ -88,9 +88,9 @@ class OpenApi(unittest.TestCase):
                        stdout=subprocess.DEVNULL, env={"PATH": "/usr/bin:/bin"}, check=True)
 
     def test_routes_of_alertmanager(self):
-        routes = re.findall(r'\{"([A-Z]+)",\s+\w+,\s+"/[^"]*",\s+(?:"([^"]*)"|(\w+_HANDLER)),',
+        routes = re.findall(r'\{"([A-Z]+)",\s+\w+,\s+"(/[^"]*)",\s+\w+,\s+(?:NULL|"([^"]*)")\}',
                             route_table("alertmanager/api/api.c"))
-        routes = [(method, path or json.loads(sources.macro(macro))) for method, path, macro in routes]
+        routes = [(method, pattern or path) for method, path, pattern in routes]
         routes += re.findall(r'\{"([A-Z]+)",\s+\w+,\s+"(/[^"]*)"', route_table("alertmanager/api/web_routes.c"))
         self.assertEqual({(method, without_names(path)) for method, path in Api("alertmanager").operations},
                          {(method, without_names(path)) for method, path in routes})
