@@ -10,6 +10,7 @@ import { noisiest } from "./noisiest.js";
 import { action, button, empty } from "./pieces.js";
 import { utcOffsets } from "./time.js";
 import { historyCaveats, timeline } from "./timeline.js";
+import { figure } from "./words.js";
 
 /** @import { HistoryQuery } from "./links.js" */
 

@@ -31,7 +31,8 @@ def amtool_seconds(t: Trial, *arguments: str) -> float:
 
 
 def three_integrations_config(teams: range) -> str:
-    routes = "".join(f"    - receiver: team-{i}\n      matchers: ['team=\"{i}\"', 'severity=~\"critical|warning\"']\n" for i in teams)
+    routes = "".join(f"    - receiver: team-{i}\n      matchers: ['team=\"{i}\"', 'severity=~\"critical|warning\"']\n"
+                     for i in teams)
     receivers = "".join(f"""  - name: team-{i}
     slack_configs:
       - api_url: http://127.0.0.1:1/slack/{i}

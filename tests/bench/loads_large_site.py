@@ -85,7 +85,8 @@ def added_receiver_with_key(t: Trial) -> None:
     """The same with a gossip key, which upstream does not have."""
     address = Stub(t.world).address
     key = t.world.write("gossip.keys", base64.b64encode(os.urandom(32)).decode())
-    peers = cluster_of_three(t, teams_config(range(1_000), address), flags=[f"--cluster.encryption-key-file={key}"] * (not t.peer))
+    flags = [] if t.peer else [f"--cluster.encryption-key-file={key}"]
+    peers = cluster_of_three(t, teams_config(range(1_000), address), flags=flags)
     for am in peers:
         am.post_alerts([{"labels": {"alertname": "Down", "team": str(i)}} for i in range(1_000)])
     cpu = whole_cpu_of(peers, functools.partial(roll_out, t, peers, teams_config(range(-1, 1_000), address)))

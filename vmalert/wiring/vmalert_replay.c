@@ -207,9 +207,8 @@ static void on_replayed(void *owner, const struct err *err)
     if (err->code != ERR_NONE) {
         err_wrap(&job->err, "replay failed");
     } else {
-        log_infof(&env->log,
-                   "replay evaluation finished, generated %llu samples",
-                   (unsigned long long)job->samples);
+        log_infof(&env->log, "replay evaluation finished, generated %llu samples",
+                  (unsigned long long)job->samples);
         if (job->directory.n)
             replay_note_write(env, job->directory, NULL);
     }
