@@ -29,6 +29,7 @@ class Reason(enum.Enum):
     UNMUTED = "an unmuted alert waits five minutes at most"
     ACTIVE_INTERVAL = "a short active interval gets a flush"
     OWED_RESOLUTION = "an owed resolution is sent"
+    POSTPONED_RESOLUTION = "an alert that resolves in a silence is closed at the first flush after it"
 
 
 class Measure(enum.Enum):
@@ -160,6 +161,8 @@ class Pair:
         return Reason.GATHERED if self.setting.gathering and -surplus <= len(repeating) else None
 
     def why_later(self, change: Change, delay: float) -> Reason | None:
+        if self.is_postponed(change):
+            return Reason.POSTPONED_RESOLUTION
         opening = self.upstream.first[change]
         is_gathered = delay <= self.setting.wait_of(opening) + self.setting.tolerance
         return Reason.GATHERED if is_gathered and self.upstream.opens_group(opening) else None
@@ -194,6 +197,15 @@ class Pair:
         is_spared = self.setting.gathering and page and firing not in self.side.first and self.upstream.opens_group(page)
         is_inhibited = self.setting.kind in INHIBITED_KINDS and change.episode and change.episode.subject.severity == "warning"
         return Reason.GATHERED if is_spared and is_inhibited else None
+
+    def is_postponed(self, change: Change) -> bool:
+        """Upstream drops a silenced resolution, and notifies it at once if a sender happens to resend it after the silence."""
+        setting, episode, at = self.setting, change.episode, self.side.first[change].at
+        if change.status != "resolved" or not episode:
+            return False
+        wait = setting.pace.group_interval + setting.tolerance
+        return any(silence.start <= episode.end <= silence.end <= at <= silence.end + wait
+                   for silence in setting.truth.suppressions(episode.subject))
 
     def is_in_gathering(self, notification: Notification) -> bool:
         """Whether it follows closely on a message with which upstream opened the group."""

@@ -174,6 +174,17 @@ class Judgement(unittest.TestCase):
                 self.day.record.silences.append(Span("node=n0", 0, 500))
                 self.expect(*differences)
 
+    def test_a_silenced_resolution_waits_for_one_flush_at_most(self):
+        for end, at, differences in ((400, 700, [Reason.POSTPONED_RESOLUTION]), (400, 1000, [LATER]), (510, 700, [LATER])):
+            with self.subTest((end, at)):
+                self.begin("resolves-silenced")
+                self.fire(A, end=end)
+                self.day.record.silences.append(Span("node=n0", 200, 500))
+                self.send(SIDES, 100, [A])
+                self.send(UPSTREAMS, 530, [], [A])
+                self.send([TOCSIN], at, [], [A])
+                self.expect(*differences)
+
     def test_an_old_upstream_is_compared_until_a_resolved_group_fires_again(self):
         self.begin("flapping")
         self.fire(A, end=300)
