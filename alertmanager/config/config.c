@@ -278,6 +278,7 @@ static bool load(struct config_loader *l, struct err *err)
     struct config *c = l->config;
     if (!config_bind(l, NULL, err))
         return false;
+    assert(c->global); // a file without that section gets the defaults
     join_dir(c);
     config_rules_compile(l);
     if (!config_receivers_compile(l, err) || !config_routes_compile(l, err))
