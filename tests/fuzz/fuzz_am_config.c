@@ -30,7 +30,7 @@ static void check_routes(const struct config *c)
     label_store_done(&store);
 }
 
-static void check_printed(const struct config *c, const struct config_options *opt)
+static void check_printed(struct config *c, const struct config_options *opt)
 {
     struct err err = ERR_INIT;
     struct config *second = config_load(config_printed(c), S("am.yml"), opt, &err);
