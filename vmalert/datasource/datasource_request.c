@@ -74,8 +74,12 @@ static void put_time(struct param_list *l, struct env *env, str name, time_ns t)
 // The step is sent in whole seconds, the only form that all servers accept.
 static void put_step(struct param_list *l, dur_ns step)
 {
-    if (step > 0)
-        params_set(l, S("step"), arena_printf(l->mem, "%llds", (long long)(step / DUR_SECONDS(1))));
+    if (step <= 0)
+        return;
+    struct buf text = {.mem = l->mem};
+    buf_put_i64(&text, step / DUR_SECONDS(1));
+    buf_put_c(&text, 's');
+    params_set(l, S("step"), buf_str(&text));
 }
 
 static void put_instant_params(struct param_list *l, struct env *env,
