@@ -19,10 +19,10 @@ struct checker {
 // `node` gives the position that is reported: that of the text or, for a default, of its parent.
 static void check_text(struct checker *c, const struct yaml_node *node, str text, unsigned mark)
 {
-    struct err err = ERR_INIT;
     bool is_html = mark == FIELD_HTML_TEMPLATE; // HTML can fail even without template actions
     if (text.n == 0 || (!is_html && !has_template(text)))
         return;
+    struct err err = ERR_INIT;
     enum text_verdict verdict =
         text_check(c->texts, is_html ? c->sets->html : c->sets->text, text, &err);
     if (verdict != TEXT_IS_GOOD && c->is_secret)
@@ -151,7 +151,9 @@ static void check_node(struct checker *c, const struct yaml_node *node, struct b
     if (node->kind == YAML_SCALAR && in.mark)
         check_text(c, node, node->text, in.mark);
     for (size_t i = 0; node->kind == YAML_SEQUENCE && i < node->count; i++) {
-        buf_printf(&c->field, "[%zu]", i);
+        buf_put_c(&c->field, '[');
+        buf_put_u64(&c->field, i);
+        buf_put_c(&c->field, ']');
         check_node(c, node->items[i], in);
         c->field.n = n;
     }

@@ -79,7 +79,7 @@ enum text_verdict text_check(struct text_checker *c, const struct tpl_set *set, 
                              struct err *why)
 {
     struct good_text key = {set, text};
-    uint64_t hash = fnv1a64(FNV1A64_INIT, text);
+    uint64_t hash = xxh64(text);
     if (map_find(&c->good, hash, is_text, &key))
         return TEXT_IS_GOOD;
     if (c->texts_max > 0 && c->text_count >= c->texts_max)

@@ -52,9 +52,12 @@ uint64_t receiver_destination(enum receiver_kind_id kind, const void *conf)
         buf_put(&whole, text);
         buf_put_c(&masked, '\0');
         buf_put(&masked, str_slice(text, 0, query_at));
-        buf_put_shown_url(&masked, str_skip(text, query_at));
+        if (query_at < text.n)
+            buf_put_shown_url(&masked, str_skip(text, query_at));
     }
-    return hash_of(&masked) >> 32 << 32 | (uint32_t)hash_of(&whole);
+    uint64_t hash = hash_of(&whole);
+    bool has_secret = !str_eq(buf_str(&masked), buf_str(&whole));
+    return has_secret ? hash_of(&masked) >> 32 << 32 | (uint32_t)hash : hash;
 }
 
 static void visit_settings(const struct receiver_setting *list, const void *conf,

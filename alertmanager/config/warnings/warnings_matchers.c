@@ -56,6 +56,17 @@ static bool is_word(str text)
     return true;
 }
 
+// Nor has the usual regular expression, such as "critical|warning".
+static bool is_word_list(str text)
+{
+    str word;
+    while (str_cut(text, '|', &word, &text)) {
+        if (word.n == 0 || !is_word(word))
+            return false;
+    }
+    return word.n > 0 && is_word(word);
+}
+
 static bool has_slip(struct warner *w, enum warning_check check, const struct term *t,
                      const struct slip *s)
 {
@@ -85,7 +96,7 @@ void warn_of_matchers(struct warner *w, enum warning_check if_certain, struct te
     for (size_t i = 0; i < terms.count; i++) {
         const struct term *t = &terms.items[i];
         warn_if_misspelled(w, t->matcher->name, t->owner, r);
-        if (is_word(t->matcher->value))
+        if (is_word(t->matcher->value) || (t->matcher->regex && is_word_list(t->pattern)))
             continue;
         for (const struct slip *s = SLIPS; s < SLIPS + ARRAY_LEN(SLIPS); s++) {
             enum warning_check check = s->check == CERTAIN ? if_certain : GUESS;
