@@ -10,6 +10,7 @@ import urllib.parse
 from collections.abc import Callable, Iterable, Iterator
 
 Respond = Callable[[dict[str, str]], bytes]  # from the query's parameters to the compressed body
+FRESHNESS_QUERY = "max(count_over_time(up[2m]))"  # Tocsin's vmalert asks this by default.
 
 
 def vector(label_sets: Iterable[str]) -> bytes:
@@ -31,10 +32,12 @@ class Datasource:
         with contextlib.closing(writer), contextlib.suppress(OSError, EOFError, asyncio.CancelledError):
             while True:
                 target = (await reader.readuntil(b"\r\n\r\n")).split(b" ", 2)[1].decode()
-                body = self.respond(dict(urllib.parse.parse_qsl(target.partition("?")[2])))
+                params = dict(urllib.parse.parse_qsl(target.partition("?")[2]))
+                is_rule = params.get("query") != FRESHNESS_QUERY
+                body = self.respond(params) if is_rule else vector(["{}"])
                 writer.write(b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Encoding: gzip\r\n"
                              b"Content-Length: %d\r\n\r\n%b" % (len(body), body))
-                self.query_count += 1
+                self.query_count += is_rule
 
     @contextlib.contextmanager
     def running(self) -> Iterator["Datasource"]:
