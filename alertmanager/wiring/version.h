@@ -8,7 +8,7 @@
 #define AM_BRANCH     "tocsin"
 #define AM_BUILD_USER "unknown"
 #define AM_BUILD_DATE "unknown"
-#define AM_TOOLCHAIN  "c17"
+#define AM_TOOLCHAIN  "c23"
 #if defined(__x86_64__)
 #define AM_ARCH "amd64"
 #elif defined(__aarch64__)

@@ -2,21 +2,16 @@
 // What only the static programs need. They must never load a library of the host: it would bring a
 // second glibc into the process, and crash it.
 #include <nss.h>
-#include <stdbool.h>
 
 // base/service/zoneinfo.h has the format. libraries.sh writes the file.
-__asm__(".pushsection .rodata\n"
-        ".globl ZONEINFO_BUILT_IN\n"
-        "ZONEINFO_BUILT_IN: .incbin \"zones.bin\"\n"
-        ".byte 0\n"
-        ".popsection");
+const char ZONEINFO_BUILT_IN[] = {
+#embed < root / zones.bin> suffix(, 0)
+};
 
-// For base/io/process/library_metrics.h. libraries.sh writes the file beside the sysroot.
-__asm__(".pushsection .rodata\n"
-        ".globl PACKAGES_BUILT_IN\n"
-        "PACKAGES_BUILT_IN: .incbin \"../contents.txt\"\n"
-        ".byte 0\n"
-        ".popsection");
+// For base/io/process/library_metrics.h. libraries.sh writes this file too.
+const char PACKAGES_BUILT_IN[] = {
+#embed < contents.txt> suffix(, 0)
+};
 
 // glibc would load the modules that /etc/nsswitch.conf names. "files" and "dns" are built in.
 __attribute__((constructor)) static void use_built_in_name_services(void)

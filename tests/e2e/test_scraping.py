@@ -4,9 +4,10 @@
 import gzip
 import json
 import subprocess
+import sys
 import unittest
 
-from harness import PACKAGED, World, am_config, wait_for
+from harness import World, am_config, wait_for
 
 PROMETHEUS = ("application/openmetrics-text;version=1.0.0;q=0.5,application/openmetrics-text;version=0.0.1;q=0.4,"
               "text/plain;version=0.0.4;q=0.3,*/*;q=0.2")
@@ -27,7 +28,7 @@ class Scraping(unittest.TestCase):
         reply = program.get("/metrics", headers={"Accept": PROMETHEUS, "Accept-Encoding": "gzip"})
         self.assertEqual((reply.headers.get_content_type(), reply.headers["Content-Encoding"]),
                          ("application/openmetrics-text", "gzip"))
-        names = subprocess.check_output([PACKAGED + "/python3", "-c", NAMES], input=gzip.decompress(reply.body))
+        names = subprocess.check_output([sys.executable, "-c", NAMES], input=gzip.decompress(reply.body))
         before = {line.replace("{", " ").split()[0] for line in plain.text.splitlines() if not line.startswith("#")}
         self.assertEqual(before - set(names.decode().split()), set())
         return len(plain.body)

@@ -4,9 +4,10 @@
 import json
 import os
 import subprocess
+import sys
 import unittest
 
-from harness import PACKAGED, Process, World, alert, am_config, free_port, request, wait_for
+from harness import Process, World, alert, am_config, free_port, request, wait_for
 
 RULES = "groups: [{name: g, interval: 1s, rules: [{alert: Traced, expr: 'vector(1)'}]}]"
 FROM_RULE_TO_ANSWER = [
@@ -20,7 +21,7 @@ class Collector(Process):
     def __init__(self, world, transport, refusals=0, tls=()):
         self.address = f"127.0.0.1:{free_port()}"
         script = os.path.join(os.path.dirname(os.path.abspath(__file__)), "collector.py")
-        argv = [PACKAGED + "/python3", "-B", script, transport, self.address, str(refusals), *tls]
+        argv = [sys.executable, "-B", script, transport, self.address, str(refusals), *tls]
         super().__init__(world, "collector", argv, ours=False)
         self.start()
         wait_for("the collector", lambda: "listening" in self.log(), alive=[self])

@@ -16,6 +16,7 @@ if ! grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
     exit 77
 fi
 install_packages "${STATIC_PACKAGES[@]}" "${E2E_PACKAGES[@]}"
+install_python_modules
 build_preset static programs
 rm -rf build/static/e2e
 mkdir build/static/e2e
@@ -23,7 +24,7 @@ mkdir build/static/e2e
 run_file() {
     local log status=0
     log=build/static/e2e/$(basename "$1" .py).log
-    /usr/bin/python3 -B tests/e2e/run_test.py "$1" >"$log" 2>&1 || status=$?
+    python3 -B tests/e2e/run_test.py "$1" >"$log" 2>&1 || status=$?
     sed -n "s|^SKIPPED: |SKIPPED: $1: |p" "$log"
     if [ "$status" != 0 ] && [ "$status" != 77 ]; then
         echo "FAILED: $1; see $log"

@@ -66,6 +66,6 @@ if("$ENV{TOCSIN_NIGHTLY}" STREQUAL 1)
 endif()
 ]])
 
-# CMake 3.25 cannot set properties of another directory's tests, but a script that ctest reads can.
+# ctest reads the script at each run, so it sees TOCSIN_NIGHTLY without a new configuration.
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/schedule.cmake "${script}")
 set_directory_properties(PROPERTIES TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/schedule.cmake)

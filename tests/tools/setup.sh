@@ -2,9 +2,10 @@
 # Shared by ./check, ./demo and the scripts of a release: which packages are needed, and how a preset is built.
 # shellcheck shell=bash disable=SC2015,SC2034,SC2064 # lists are for who sources this; traps name what is now
 
+# GCC, CMake, Python and Node.js are not among them, because Debian's are too old: see toolchain.sh.
 # make: gcc runs the parts of a link with it, and warns where it is missing.
-TOOL_PACKAGES=(cmake ninja-build make gcc g++ pkg-config protobuf-c-compiler protobuf-compiler cmark-gfm)
-STATIC_PACKAGES=("${TOOL_PACKAGES[@]}" dpkg-dev)
+TOOL_PACKAGES=(ninja-build make binutils libc6-dev pkg-config protobuf-c-compiler protobuf-compiler cmark-gfm)
+STATIC_PACKAGES=("${TOOL_PACKAGES[@]}" dpkg-dev g++) # Debian's compiler builds Debian's libraries
 LIBRARY_PACKAGES=(
     libuv1-dev libmicrohttpd-dev libcurl4-openssl-dev libc-ares-dev libcjson-dev libyaml-dev
     libsodium-dev libssl-dev libgnutls28-dev libre2-dev libprotobuf-c-dev libsnappy-dev libzstd-dev
@@ -12,19 +13,19 @@ LIBRARY_PACKAGES=(
 )
 BUILD_PACKAGES=("${TOOL_PACKAGES[@]}" "${LIBRARY_PACKAGES[@]}")
 RELEASE_PACKAGES=(buildah skopeo jq)
-TEST_PACKAGES=(libcmocka-dev python3)
-FUZZ_PACKAGES=(clang libclang-rt-dev)
-LINT_PACKAGES=(clang clang-tidy clang-format clang-tools libclang-rt-dev shellcheck flake8)
-E2E_PACKAGES=(python3-yaml python3-jsonschema python3-grpcio python3-prometheus-client curl procps openssl iproute2)
+TEST_PACKAGES=(libcmocka-dev)
+FUZZ_PACKAGES=(clang-22 libclang-rt-22-dev)
+LINT_PACKAGES=("${FUZZ_PACKAGES[@]}" clang-tidy-22 clang-format-22 clang-tools-22 shellcheck)
+E2E_PACKAGES=(curl procps openssl iproute2)
 # A test that needs a program of these two lists is skipped without it.
 UPSTREAM_PACKAGES=(prometheus prometheus-alertmanager victoria-metrics)
 HELPER_PACKAGES=(chromium dnsmasq-base git jq kcat nftables nginx-light fish zsh)
 # Other packages bring the same file, and dpkg would refuse a second one.
 command -v kubectl >/dev/null || HELPER_PACKAGES+=(kubernetes-client)
-NIGHTLY_PACKAGES=("${RELEASE_PACKAGES[@]}" busybox debootstrap docker-registry dpkg-dev file iptables llvm qemu-user systemd-container
+NIGHTLY_PACKAGES=("${RELEASE_PACKAGES[@]}" busybox debootstrap docker-registry dpkg-dev file iptables llvm-22 qemu-user systemd-container
     lintian libgnutls-dane0 libidn12 libnss-wrapper) # the last three for Exim
 NIGHTLY_CONDA_PACKAGES=(kubernetes-server=1.34 kubernetes-client=1.34 etcd coredns oauth2-proxy=7.15)
-DEMO_PACKAGES=(python3 curl procps victoria-metrics)
+DEMO_PACKAGES=(curl procps victoria-metrics)
 declare -gA CPU=([amd64]=x86_64 [arm64]=aarch64) # by Debian's name of the architecture
 
 step() {
@@ -78,6 +79,7 @@ install_optional_packages() {
 install_for_check() {
     install_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
     install_optional_packages mold
+    install_python_modules
     case $* in
     "-L unit" | "-L golden" | "-L sim" | "-L model") ;;
     --fuzz*) install_packages "${FUZZ_PACKAGES[@]}" ;;
@@ -107,6 +109,27 @@ install_for_check() {
     esac
 }
 
+need_programs() {
+    local name
+    for name in "$@"; do
+        command -v "$name" >/dev/null || fail "$name is not installed: see docs/guides/install.md"
+    done
+}
+
+# Installs the modules of requirements.txt in build/venv, and puts its Python first in PATH.
+install_python_modules() {
+    local folder=$PWD/build/venv python
+    python=python$(<.python-version)
+    if [ ! -x "$folder/bin/$python" ] || ! cmp -s tests/tools/requirements.txt "$folder/requirements.txt"; then
+        need_programs "$python"
+        "$python" -m venv --clear "$folder"
+        run_logged build/venv.log "$folder/bin/pip" install --requirement tests/tools/requirements.txt ||
+            { tail -n 20 build/venv.log >&2; fail "pip could not install tests/tools/requirements.txt"; }
+        cp tests/tools/requirements.txt "$folder"
+    fi
+    PATH=$folder/bin:$PATH
+}
+
 # The linters of the pages' scripts and axe-core, from the npm registry. Where it does not answer, all else is built
 # and tested, and the tests that need them are skipped.
 install_npm_tools() {
@@ -114,10 +137,9 @@ install_npm_tools() {
     if cmp -s tests/tools/package-lock.json $folder/package-lock.json && [ -e $folder/node_modules/.package-lock.json ]; then
         return
     fi
-    command -v npm >/dev/null || install_optional_packages npm
     mkdir -p $folder
     cp tests/tools/package.json tests/tools/package-lock.json $folder
-    run_logged build/npm.log timeout 180 npm ci --prefix $folder --prefer-offline --ignore-scripts --no-audit --no-fund ||
+    run_logged build/npm.log timeout 180 npm ci --engine-strict --prefix $folder --prefer-offline --ignore-scripts --no-audit --no-fund ||
         { head -n 5 build/npm.log >&2; echo "going on without linters for the pages' scripts (build/npm.log)" >&2; }
 }
 
@@ -198,6 +220,7 @@ build_preset() {
     local preset=$1
     shift
     local log=build/$preset.log began=$SECONDS
+    need_programs cmake
     mkdir -p build
     run_logged "$log" cmake --preset "$preset" ||
         { cat "$log" >&2; fail "cannot configure preset $preset"; }
