@@ -188,7 +188,7 @@ export function offerAck(target, then) {
             return notice;
         }, then);
     }
-    /** @param {keyof typed} id @param {string} label @param {Attributes} attributes */
+    /** @param {keyof typeof typed} id @param {string} label @param {Attributes} attributes */
     const field = (id, label, attributes) => h("div.field", null, h("label", { for: id }, label), h("input", {
         id, value: typed[id], autocomplete: "off", oninput: (event) => { typed[id] = event.target.value; }, ...attributes,
     }));

@@ -53,8 +53,8 @@ def measure(program: Path, paths: set[str]) -> dict[str, File]:
         raw, merged = f"{scratch}/raw", f"{scratch}/merged"
         subprocess.run([program, "-runs=0", scratch, *filter(Path.is_dir, corpora)], check=True, cwd=scratch,
                        env={**os.environ, "LLVM_PROFILE_FILE": raw}, stderr=subprocess.DEVNULL)
-        subprocess.run(["llvm-profdata", "merge", "-sparse", raw, "-o", merged], check=True)
-        report = subprocess.run(["llvm-cov", "export", "-format=lcov", "-skip-expansions", "-instr-profile", merged,
+        subprocess.run(["llvm-profdata-22", "merge", "-sparse", raw, "-o", merged], check=True)
+        report = subprocess.run(["llvm-cov-22", "export", "-format=lcov", "-skip-expansions", "-instr-profile", merged,
                                  program], check=True, stdout=subprocess.PIPE, text=True).stdout
     files = {}
     for section in report.split("SF:")[1:]:

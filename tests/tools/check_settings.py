@@ -45,7 +45,7 @@ IN_EFFECT = [
 def field_of(match):
     """("file:line", member)"""
     place, member = re.search(r"^FieldDecl ([^']*) (\w+) '", match, re.MULTILINE).groups()
-    where = re.findall(r"(/[^:]+:\d+)", place)[-1]  # stdbool.h may stand before it
+    where = re.findall(r"(/[^:]+:\d+)", place)[-1]  # a macro's header may stand before it
     return os.path.relpath(os.path.realpath(where), ROOT), member
 
 
@@ -59,7 +59,7 @@ def listed():
 def matches(matcher, files):
     """The text of each; offsetof is made an expression that names its member."""
     run = subprocess.run(
-        ["clang-query", "-p", sys.argv[1], "--extra-arg=-w", "--extra-arg=-D__builtin_offsetof(t,m)=((size_t)&((t*)0)->m)",
+        ["clang-query-22", "-p", sys.argv[1], "--extra-arg=-w", "--extra-arg=-D__builtin_offsetof(t,m)=((size_t)&((t*)0)->m)",
          "-c", "set bind-root false", "-c", "set output dump", "-c", "match " + matcher, *files],
         capture_output=True, text=True, check=False)
     if run.returncode != 0:

@@ -5,7 +5,6 @@
 # file of the programs and the tests. Both leave out those in tidy_exempt.txt.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-. tests/tools/clang_verdict.sh
 database=$1
 shift
 
@@ -43,6 +42,6 @@ headers="/($(linted '*.h' | paste -sd '|'))\$"
 # Huge pages, allocated in large pieces, make the analyzer a tenth faster.
 export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.trim_threshold=2147483648
 printf '%s\0' "${files[@]}" |
-    xargs -0 -n 4 -P "$(nproc)" clang-tidy -p "$database" --quiet --header-filter="$headers" \
-        --extra-arg=-Wno-missing-prototypes 2>/dev/null || clang_objects clang-tidy
+    xargs -0 -n 4 -P "$(nproc)" clang-tidy-22 -p "$database" --quiet --header-filter="$headers" \
+        --extra-arg=-Wno-missing-prototypes 2>/dev/null
 echo "tidy: ${#files[@]} files are clean"
