@@ -13,10 +13,12 @@
     "before now such as 90m or 7d."
 
 #define F(name_, type_, member, default_, help_, ...)                                              \
-    {                                                                                              \
-        .name = (name_), .type = (type_), .to = &t->member, .default_text = (default_),            \
-        .help = (help_), __VA_ARGS__                                                               \
-    }
+    {.name = (name_),                                                                              \
+     .type = (type_),                                                                              \
+     .to = &t->member,                                                                             \
+     .default_text = (default_),                                                                   \
+     .help = (help_),                                                                              \
+     __VA_ARGS__}
 
 static inline const struct flag *copy_flags(const struct flag *items, size_t count,
                                             struct arena *mem)

@@ -70,8 +70,8 @@ static void put_json(struct buf *out, const struct model *m, const json *v)
 
 static enum paint paint_of_alert(const json *v)
 {
-    static const enum paint PAINTS[SEVERITIES] = {
-        [SEVERITY_CRITICAL] = PAINT_RED, [SEVERITY_WARNING] = PAINT_YELLOW};
+    static const enum paint PAINTS[SEVERITIES] = {[SEVERITY_CRITICAL] = PAINT_RED,
+                                                  [SEVERITY_WARNING] = PAINT_YELLOW};
     const json *labels = member(v, "labels");
     if (str_eq(member_text(member(v, "status"), "state"), S("suppressed")))
         return PAINT_DIM;

@@ -60,9 +60,9 @@ static unsigned rank_of(const struct alert_answer *answer)
 // was notified. In a rotation, the people who are off duty come after the person on duty.
 static unsigned place_in_alert(const struct alert_answer *answer)
 {
-    static const unsigned PLACES[] = {
-        [ANSWER_FAILING] = 0,   [ANSWER_WAITING] = 1,    [ANSWER_SENT] = 2,
-        [ANSWER_SCHEDULED] = 3, [ANSWER_SUPPRESSED] = 4, [ANSWER_UNNEEDED] = 6};
+    static const unsigned PLACES[] = {[ANSWER_FAILING] = 0,    [ANSWER_WAITING] = 1,
+                                      [ANSWER_SENT] = 2,       [ANSWER_SCHEDULED] = 3,
+                                      [ANSWER_SUPPRESSED] = 4, [ANSWER_UNNEEDED] = 6};
     return 2 * (PLACES[answer->state] + answer->is_muted) + (answer->notified_at != 0);
 }
 

@@ -12,6 +12,4 @@
 
 // A struct yaml_struct. Further arguments set its other members.
 #define TABLE(struct_, name, fields_, ...)                                                         \
-    {                                                                                              \
-        .type_name = (name), .bytes = sizeof(struct struct_), .fields = (fields_), __VA_ARGS__     \
-    }
+    {.type_name = (name), .bytes = sizeof(struct struct_), .fields = (fields_), __VA_ARGS__}

@@ -3,11 +3,11 @@
 // its labels), so most events that do not match are skipped without decompressing their texts.
 #include "alertmanager/history/history_db_internal.h"
 
-#define SLICE_STEPS             500000 // a slice of this many steps takes about 50 ms; a key costs one
-#define EVENT_STEPS             4      // the cost of testing an event's texts
-#define LOOKUP_STEPS            40     // the cost of finding an alert by its fingerprint
-#define BLOCK_STEPS             600    // the cost of testing the alerts of another block
-#define ALERTS_CACHED_MAX       30000
+#define SLICE_STEPS       500000 // a slice of this many steps takes about 50 ms; a key costs one
+#define EVENT_STEPS       4      // the cost of testing an event's texts
+#define LOOKUP_STEPS      40     // the cost of finding an alert by its fingerprint
+#define BLOCK_STEPS       600    // the cost of testing the alerts of another block
+#define ALERTS_CACHED_MAX 30000
 #define BLOCKS_CACHED_BYTES_MAX ((size_t)2 << 20)
 // A delivery counts as the retry of a failed notification only within this time.
 #define RETRIED_WITHIN DUR_HOURS(1)

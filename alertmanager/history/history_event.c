@@ -50,10 +50,7 @@ struct field {
     const char *key; // the JSON key; NULL: the field is not shown
 };
 
-#define FIELD(type, member, key)                                                                   \
-    {                                                                                              \
-        (type), offsetof(struct history_event, member), (key)                                      \
-    }
+#define FIELD(type, member, key) {(type), offsetof(struct history_event, member), (key)}
 
 // Indexed by protobuf field number.
 static const struct field FIELDS[] = {

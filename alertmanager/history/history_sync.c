@@ -54,8 +54,7 @@ struct source { // a peer's database that may have rows that the local one lacks
     struct buf body;
 };
 
-struct export
-{
+struct export {
     struct history_task task;
     struct history_sync *sync;
     char *peer;

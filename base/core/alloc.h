@@ -14,4 +14,4 @@ void mem_free(void *p); // NULL is fine
 #define mem_array(type, count) ((type *)mem_resize(NULL, (count), sizeof(type)))
 
 // Ends the process: "fatal: <text>" on stderr, then abort().
-NORETURN void panic(const char *fmt, ...) PRINTF(1, 2);
+[[noreturn]] void panic(const char *fmt, ...) PRINTF(1, 2);

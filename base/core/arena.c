@@ -26,7 +26,7 @@ struct arena_block {
     struct arena_block *next; // the next older block
     size_t used;
     size_t cap;
-    _Alignas(ALIGNMENT) char bytes[];
+    alignas(ALIGNMENT) char bytes[];
 };
 
 void arena_done(struct arena *a)

@@ -2,26 +2,20 @@
 // defs.h: definitions that every file uses: attributes, scope-bound cleanup, checked arithmetic.
 #pragma once
 #include <assert.h>
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define PRINTF(fmt, args) __attribute__((format(printf, fmt, args)))
-#define NORETURN          __attribute__((noreturn))
 #define UNUSED            __attribute__((unused))
-#define MUST_CHECK        __attribute__((warn_unused_result))
 
 // The release build zeroes local variables. This exempts a large buffer on a hot path.
-#if __has_attribute(uninitialized)
 #define UNZEROED __attribute__((uninitialized))
-#else
-#define UNZEROED
-#endif
 
 #define ARRAY_LEN(a)               (sizeof(a) / sizeof((a)[0]))
-#define container_of(ptr, type, m) ((type *)(void *)((char *)(ptr)-offsetof(type, m)))
+#define container_of(ptr, type, m) ((type *)(void *)((char *)(ptr) - offsetof(type, m)))
 #undef MIN // many system headers include <sys/param.h>, which also defines MIN and MAX
 #undef MAX
 #define MIN(a, b)        ((a) < (b) ? (a) : (b))
@@ -49,21 +43,21 @@
     })
 
 // Checked arithmetic: true when the exact result fits *ret.
-static inline MUST_CHECK bool add_fits(size_t a, size_t b, size_t *ret)
+[[nodiscard]] static inline bool add_fits(size_t a, size_t b, size_t *ret)
 {
-    return !__builtin_add_overflow(a, b, ret);
+    return !ckd_add(ret, a, b);
 }
 
-static inline MUST_CHECK bool mul_fits(size_t a, size_t b, size_t *ret)
+[[nodiscard]] static inline bool mul_fits(size_t a, size_t b, size_t *ret)
 {
-    return !__builtin_mul_overflow(a, b, ret);
+    return !ckd_mul(ret, a, b);
 }
 
 // a + b and a - b that stop at the ends of int64_t instead of wrapping.
 static inline int64_t add_saturated(int64_t a, int64_t b)
 {
     int64_t sum;
-    if (!__builtin_add_overflow(a, b, &sum))
+    if (!ckd_add(&sum, a, b))
         return sum;
     return b > 0 ? INT64_MAX : INT64_MIN;
 }
@@ -71,7 +65,7 @@ static inline int64_t add_saturated(int64_t a, int64_t b)
 static inline int64_t sub_saturated(int64_t a, int64_t b)
 {
     int64_t diff;
-    if (!__builtin_sub_overflow(a, b, &diff))
+    if (!ckd_sub(&diff, a, b))
         return diff;
     return b < 0 ? INT64_MAX : INT64_MIN;
 }
@@ -79,7 +73,7 @@ static inline int64_t sub_saturated(int64_t a, int64_t b)
 static inline int64_t mul_saturated(int64_t a, int64_t b)
 {
     int64_t product;
-    if (!__builtin_mul_overflow(a, b, &product))
+    if (!ckd_mul(&product, a, b))
         return product;
     return (a < 0) == (b < 0) ? INT64_MAX : INT64_MIN;
 }

@@ -77,7 +77,4 @@ static inline str err_str(const struct err *err) // valid while err is unchanged
 
 // `struct err err = ERR_INIT;` zeroes the whole struct. On a hot path, declare the struct without
 // an initializer and call err_clear.
-#define ERR_INIT                                                                                   \
-    {                                                                                              \
-        .code = ERR_NONE, .n = 0                                                                   \
-    }
+#define ERR_INIT {.code = ERR_NONE, .n = 0}

@@ -2,7 +2,6 @@
 // f64_chars.h: correctly rounded conversion between doubles and decimal text. It uses C++'s
 // <charconv> (Ryū, Eisel-Lemire), which is several times faster than printf and strtod.
 #pragma once
-#include <stdbool.h>
 #include <stddef.h>
 
 #ifdef __cplusplus

@@ -28,7 +28,7 @@ static inline uint64_t fnv1a64_byte(uint64_t hash, uint8_t byte)
 
 // xxHash64 with seed 0, streamed so that pieces need not be joined first.
 struct xxh64 {
-    _Alignas(uint64_t) unsigned char state[88]; // libxxhash's XXH64_state_t
+    alignas(uint64_t) unsigned char state[88]; // libxxhash's XXH64_state_t
 };
 
 void xxh64_init(struct xxh64 *x);

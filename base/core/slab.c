@@ -8,11 +8,7 @@
 // enough for malloc to mmap it, so untouched pages use no memory.
 #define CHUNK_BYTES ((size_t)1 << 20)
 
-#ifndef __has_feature // GCC does not define it
-#define __has_feature(x) 0
-#endif
-
-#if defined(__SANITIZE_ADDRESS__) || __has_feature(address_sanitizer)
+#if __has_feature(address_sanitizer)
 #define IS_HEAP(bytes) ((void)(bytes), true)
 #else
 #define IS_HEAP(bytes) ((bytes) > SLAB_OBJECT_BYTES_MAX)

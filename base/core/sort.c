@@ -65,7 +65,7 @@ void sort_by_hash(void *items, size_t count, size_t item_bytes)
     if (rising >= count)
         return;
     if (count > INSERTION_MAX) {
-        uint64_t *spare = mem_array(uint64_t, count * width);
+        uint64_t *spare = mem_array(uint64_t, (count * width));
         spread(rows, count, width, 0, spare);
         mem_free(spare);
     }

@@ -194,7 +194,7 @@ bool str_to_u64(str s, uint64_t *ret)
         return false;
     for (size_t i = 0; i < s.n; i++) {
         unsigned digit = (unsigned)(s.p[i] - '0');
-        if (digit > 9 || __builtin_mul_overflow(x, 10u, &x) || __builtin_add_overflow(x, digit, &x))
+        if (digit > 9 || ckd_mul(&x, x, 10u) || ckd_add(&x, x, digit))
             return false;
     }
     *ret = x;

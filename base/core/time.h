@@ -18,11 +18,11 @@ typedef int64_t dur_ns;
 #define MONO_NEVER INT64_MAX
 #define DUR_MAX    INT64_MAX
 
-#define DUR_US(n)      ((dur_ns)(n)*1000)
-#define DUR_MS(n)      ((dur_ns)(n)*1000000)
-#define DUR_SECONDS(n) ((dur_ns)(n)*1000000000)
-#define DUR_MINUTES(n) ((dur_ns)(n)*60000000000)
-#define DUR_HOURS(n)   ((dur_ns)(n)*3600000000000)
+#define DUR_US(n)      ((dur_ns)(n) * 1000)
+#define DUR_MS(n)      ((dur_ns)(n) * 1000000)
+#define DUR_SECONDS(n) ((dur_ns)(n) * 1000000000)
+#define DUR_MINUTES(n) ((dur_ns)(n) * 60000000000)
+#define DUR_HOURS(n)   ((dur_ns)(n) * 3600000000000)
 #define DUR_DAYS(n)    (DUR_HOURS(24) * (n))
 
 static inline double dur_to_seconds(dur_ns d)

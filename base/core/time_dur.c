@@ -110,9 +110,9 @@ static bool take_go_part(str *s, size_t unit_count, str whole, uint64_t *total, 
         return err_set(err, ERR_SYNTAX, "time: unknown unit \"%.*s\" in duration \"%.*s\"",
                        STR(name), STR(whole));
     *s = str_skip(*s, unit_bytes);
-    if (__builtin_mul_overflow(number, unit->ns, &number) ||
-        __builtin_add_overflow(number, (uint64_t)(fraction * (double)unit->ns + 1e-6), &number) ||
-        __builtin_add_overflow(*total, number, total) || *total > (uint64_t)1 << 63)
+    if (ckd_mul(&number, number, unit->ns) ||
+        ckd_add(&number, number, (uint64_t)(fraction * (double)unit->ns + 1e-6)) ||
+        ckd_add(total, *total, number) || *total > (uint64_t)1 << 63)
         return fail_go(err, "invalid", whole);
     return true;
 }
@@ -183,9 +183,8 @@ bool dur_parse_prometheus(str s, dur_ns *ret, struct err *err)
         if (previous && unit <= previous)
             return err_set(err, ERR_SYNTAX, "not a valid duration string: \"%.*s\"", STR(whole));
         uint64_t number;
-        if (!str_to_u64(str_slice(s, 0, digits), &number) ||
-            __builtin_mul_overflow(number, unit->ns, &number) ||
-            __builtin_add_overflow(total, number, &total) || total > INT64_MAX)
+        if (!str_to_u64(str_slice(s, 0, digits), &number) || ckd_mul(&number, number, unit->ns) ||
+            ckd_add(&total, total, number) || total > INT64_MAX)
             return err_set(err, ERR_SYNTAX, "duration out of range");
         previous = unit;
         s = str_skip(s, end);

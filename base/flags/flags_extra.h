@@ -36,12 +36,10 @@ struct flags_man {
         FLAGS_INFO_HIDDEN("completion-script-bash", &(to)->script_bash),                           \
         FLAGS_INFO_HIDDEN("completion-script-zsh", &(to)->script_zsh),                             \
         FLAGS_INFO_HIDDEN("completion-script-fish", &(to)->script_fish)
-#define FLAGS_INFO_VERSION(to)        FLAGS_INFO_SWITCH("version", &(to)->version, "Show the version.")
+#define FLAGS_INFO_VERSION(to) FLAGS_INFO_SWITCH("version", &(to)->version, "Show the version.")
 #define FLAGS_INFO_HIDDEN(name_, to_) FLAGS_INFO_SWITCH(name_, to_, NULL, .is_hidden = true)
 #define FLAGS_INFO_SWITCH(name_, to_, help_, ...)                                                  \
-    {                                                                                              \
-        .name = (name_), .type = FLAG_BOOL, .to = (to_), .help = (help_), __VA_ARGS__              \
-    }
+    {.name = (name_), .type = FLAG_BOOL, .to = (to_), .help = (help_), __VA_ARGS__}
 
 // Writes the output of the informational switch that was given, except --version. Returns false if
 // there was none, so the program should run. argv is the command line that produced `chosen`.

@@ -55,7 +55,7 @@ static enum number_fault parse_base0(str s, uint64_t *ret)
         unsigned d = (unsigned)char_hex(s.p[i]);
         if (d >= base)
             return FAULT_SYNTAX;
-        is_over |= __builtin_mul_overflow(x, base, &x) || __builtin_add_overflow(x, d, &x);
+        is_over |= ckd_mul(&x, x, base) || ckd_add(&x, x, d);
         has_digits = may_underscore = true;
     }
     if (!has_digits)

@@ -143,7 +143,7 @@ static void names_unref(struct label_names *n)
 // ---- sets ---------------------------------------------------------------------------------------
 
 struct canonical { // a header stored before each canonical set
-    _Alignas(struct labels) uint32_t number;
+    alignas(struct labels) uint32_t number;
 };
 
 static struct canonical *canonical_of(const struct labels *l)

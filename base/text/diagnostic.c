@@ -46,7 +46,7 @@ static size_t put_shown(struct buf *out, str text)
 static str take_chars(str text, bool from_end, size_t *chars)
 {
     size_t n = 0;
-    for (size_t bytes = 0; n<text.n && * chars> 0; n += bytes, --*chars) {
+    for (size_t bytes = 0; n < text.n && *chars > 0; n += bytes, --*chars) {
         if (from_end)
             utf8_decode_last(str_slice(text, 0, text.n - n), &bytes);
         else

@@ -102,8 +102,8 @@ static void read_response(const struct tracer *t, const struct http_response *r,
 {
     // The retryable gRPC codes: cancelled, deadline exceeded, resource exhausted, aborted, out of
     // range, unavailable, data loss.
-    static const bool GRPC_MAY_RETRY[] = {
-        [1] = true, [4] = true, [8] = true, [10] = true, [11] = true, [14] = true, [15] = true};
+    static const bool GRPC_MAY_RETRY[] = {[1] = true,  [4] = true,  [8] = true, [10] = true,
+                                          [11] = true, [14] = true, [15] = true};
     uint64_t code = 0;
     if (r->status / 100 != 2) {
         err_set(&o->err, ERR_INVALID, "unexpected status code %d", r->status);

@@ -9,17 +9,10 @@
 // ---- message tables ------------------------------------------------------------------------
 
 #define FIELD(name, place, type, owner, member)                                                    \
-    {                                                                                              \
-        name, offsetof(struct owner, member), type, place, false                                   \
-    }
+    {name, offsetof(struct owner, member), type, place, false}
 #define OPTIONAL(name, place, type, owner, member)                                                 \
-    {                                                                                              \
-        name, offsetof(struct owner, member), type, place, true                                    \
-    }
-#define STRUCT(fields)                                                                             \
-    {                                                                                              \
-        fields, ARRAY_LEN(fields)                                                                  \
-    }
+    {name, offsetof(struct owner, member), type, place, true}
+#define STRUCT(fields) {fields, ARRAY_LEN(fields)}
 
 static const struct msgpack_field PING[] = {
     FIELD("Node", 1, MSGPACK_STR, msg_ping, node),

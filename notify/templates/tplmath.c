@@ -59,11 +59,11 @@ static bool apply_integer(enum operation op, int64_t x, int64_t y, int64_t *ret)
 {
     switch (op) {
     case ADD:
-        return !__builtin_add_overflow(x, y, ret);
+        return !ckd_add(ret, x, y);
     case SUBTRACT:
-        return !__builtin_sub_overflow(x, y, ret);
+        return !ckd_sub(ret, x, y);
     case MULTIPLY:
-        return !__builtin_mul_overflow(x, y, ret);
+        return !ckd_mul(ret, x, y);
     case DIVIDE:
         if (x == INT64_MIN && y == -1)
             return false;

@@ -10,7 +10,9 @@
 #include "rules/lint/lint_live_internal.h"
 
 static const char *const JOIN_ERRORS[] = {
-    "many-to-many matching", "found duplicate series", "multiple matches for labels", // Prometheus
+    "many-to-many matching",
+    "found duplicate series",
+    "multiple matches for labels",  // Prometheus
     "duplicate time series on the", // VictoriaMetrics
 };
 

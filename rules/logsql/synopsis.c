@@ -130,10 +130,7 @@ struct term {
     const char *expected; // for the message if its first token does not fit
 };
 
-#define WORD_TERM(name, test, what)                                                                \
-    {                                                                                              \
-        name, .is_valid = (test), .expected = "<" what ">"                                         \
-    }
+#define WORD_TERM(name, test, what) {name, .is_valid = (test), .expected = "<" what ">"}
 
 static const struct term TERMS[] = {
     // These three are collected in p->fields.

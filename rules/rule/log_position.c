@@ -5,8 +5,8 @@
 #include "base/text/codec/cursor.h"
 #include "rules/rule/alerting.h"
 
-#define STALE_UNNOTICED       DUR_SECONDS(90) // before a freshness check with a window of a minute fails
-#define RECOVERY_REREAD_EVERY 4               // intervals
+#define STALE_UNNOTICED DUR_SECONDS(90) // before a freshness check with a window of a minute fails
+#define RECOVERY_REREAD_EVERY 4         // intervals
 #define TAKEN_KEPT            DUR_MINUTES(5) // beyond the interval
 
 static uint64_t key_of(const struct rule *r)

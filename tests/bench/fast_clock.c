@@ -12,7 +12,7 @@
 // NOLINTBEGIN(readability-inconsistent-declaration-parameter-name): libc's names are reserved
 int clock_gettime(clockid_t id, struct timespec *ret)
 {
-    static _Thread_local typeof(clock_gettime) *real;
+    static thread_local typeof(clock_gettime) *real;
     real = real ?: (typeof(real))dlsym(RTLD_NEXT, "clock_gettime");
     struct timespec up;
     if (real(id, ret) != 0 || real(CLOCK_MONOTONIC, &up) != 0)

@@ -72,13 +72,7 @@ static void count_allocations(void)
 
 // ---- data --------------------------------------------------------------------------------------
 
-#define L(name, value)                                                                             \
-    {                                                                                              \
-        {(name), sizeof(name) - 1},                                                                \
-        {                                                                                          \
-            (value), sizeof(value) - 1                                                             \
-        }                                                                                          \
-    }
+#define L(name, value) {{(name), sizeof(name) - 1}, {(value), sizeof(value) - 1}}
 
 static const struct label GROUP[] = {L("alertname", "HighRequestLatency"), L("cluster", "eu-1")};
 static const struct label NOTES[] = {

@@ -88,8 +88,8 @@ static void watch_for_death(void)
 }
 
 // Every jobs-th seed from `from` on.
-NORETURN static void child(const struct seeds *s, struct slot *slot, uint64_t from, uint64_t end,
-                           uint64_t step)
+[[noreturn]] static void child(const struct seeds *s, struct slot *slot, uint64_t from,
+                               uint64_t end, uint64_t step)
 {
     watch_for_death();
     for (uint64_t seed = from; seed < end; seed += step) {

@@ -148,7 +148,7 @@ struct sim_proc {
         if (!(condition))                                                                          \
             sim_breach(__VA_ARGS__);                                                               \
     } while (0)
-NORETURN void sim_breach(const char *fmt, ...) PRINTF(1, 2);
+[[noreturn]] void sim_breach(const char *fmt, ...) PRINTF(1, 2);
 
 void sim_event_init(struct sim_event *ev, struct sim_world *w, enum sim_event_kind kind,
                     struct sim_node *at, sim_event_fn *run);

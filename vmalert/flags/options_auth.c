@@ -15,10 +15,10 @@ static const struct client_flag {
     const char *help; // make_flag appends ", for requests to -<prefix>.url"
 } FLAGS[] = {
 #define F(name_, member, is_secret_, help_)                                                        \
-    {                                                                                              \
-        .name = (name_), .offset = offsetof(struct client_flags, member),                          \
-        .is_secret = (is_secret_), .help = (help_)                                                 \
-    }
+    {.name = (name_),                                                                              \
+     .offset = offsetof(struct client_flags, member),                                              \
+     .is_secret = (is_secret_),                                                                    \
+     .help = (help_)}
     F("basicAuth.username", username, false, "User name of HTTP Basic authentication"),
     F("basicAuth.usernameFile", username_file, false,
       "File with the user name of HTTP Basic authentication; read again every second"),
@@ -44,7 +44,7 @@ static const struct client_flag {
       "Name expected in the server's certificate; default: the host of the URL"),
 #undef F
 };
-_Static_assert(ARRAY_LEN(FLAGS) == CLIENT_FLAG_COUNT - 1, "skip-verify is the last one");
+static_assert(ARRAY_LEN(FLAGS) == CLIENT_FLAG_COUNT - 1, "skip-verify is the last one");
 
 static struct flag make_flag(const char *prefix, const char *name, enum flag_type type, void *to,
                              const char *default_text, const char *help, bool is_list,

@@ -27,9 +27,9 @@
 #define HTTP_SERVER_CORE_CONNECTIONS 8
 #define HTTP_SERVER_CONNECTION_BYTES ((size_t)128 << 10) // microhttpd's, per connection
 // The request line and headers. The rest of the connection's memory is for the response's headers.
-#define HTTP_SERVER_HEAD_BYTES_MAX    ((size_t)120 << 10)
-#define HTTP_SERVER_FIELD_BYTES       ((size_t)64) // what microhttpd adds for each header and cookie
-#define HTTP_SERVER_BODIES_BYTES_MAX  ((size_t)1 << 30) // all request bodies together, then 503
+#define HTTP_SERVER_HEAD_BYTES_MAX   ((size_t)120 << 10)
+#define HTTP_SERVER_FIELD_BYTES      ((size_t)64) // what microhttpd adds for each header and cookie
+#define HTTP_SERVER_BODIES_BYTES_MAX ((size_t)1 << 30) // all request bodies together, then 503
 #define HTTP_SERVER_BODIES_BYTES_FREE ((size_t)2 << 20)
 // A body up to this size is accepted without a check of the memory budget.
 #define HTTP_SERVER_SMALL_BODY_BYTES ((size_t)64 << 10)

@@ -20,7 +20,7 @@ struct file_task {
     bool has_ended;
 };
 
-static _Thread_local struct file_task *running; // on a task's thread
+static thread_local struct file_task *running; // on a task's thread
 
 // ---- the core thread ---------------------------------------------------------------------------
 
@@ -123,7 +123,7 @@ static bool query_in_task(struct file_task *t, struct file_query q, dur_ns wait,
 
 // ---- any thread --------------------------------------------------------------------------------
 
-_Thread_local const struct env *io_core_env;
+thread_local const struct env *io_core_env;
 
 bool io_may_block(void)
 {

@@ -118,7 +118,7 @@ void io_work(struct env *env, enum work_class class, void (*run)(void *job),
 
 // ---- file_task.c -----------------------------------------------------------------------------
 
-extern _Thread_local const struct env *io_core_env; // set on the core thread
+extern thread_local const struct env *io_core_env; // set on the core thread
 
 struct file_task *file_task_start(struct env *env, struct task task, void (*on_done)(void *job));
 void file_task_cancel(struct file_task *t);

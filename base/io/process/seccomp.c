@@ -29,7 +29,7 @@ bool seccomp_is_active(void)
 #define X32_CALLS_FIRST 0x40000000 // the x32 ABI has the architecture of x86-64, and other numbers
 
 // Classic BPF. An IF_ statement runs the next `count` statements if it holds, and else skips them.
-#define LOAD(member)              BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, member))
+#define LOAD(member) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, member))
 #define IF_IS(value, count)       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 0, count)
 #define IF_NOT(value, count)      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, count, 0)
 #define IF_AT_LEAST(value, count) BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, value, 0, count)

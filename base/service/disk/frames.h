@@ -15,7 +15,7 @@
 #define FRAMES_HEAD_BYTES       8
 #define FRAMES_KIND_BYTES       8 // the longest kind
 #define FRAMES_MAGIC            "tocsin journal 1 "
-#define FRAMES_HEADER_BYTES     (FRAMES_HEAD_BYTES + sizeof(FRAMES_MAGIC) - 1 + FRAMES_KIND_BYTES + 8)
+#define FRAMES_HEADER_BYTES (FRAMES_HEAD_BYTES + sizeof(FRAMES_MAGIC) - 1 + FRAMES_KIND_BYTES + 8)
 
 void frames_put(struct buf *out, str payload);
 void frames_put_header(struct buf *out, str kind, uint64_t generation);

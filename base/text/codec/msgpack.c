@@ -64,7 +64,7 @@ static uint64_t field_number(const struct msgpack_field *f, const void *member)
         return *(const uint32_t *)member;
     case MSGPACK_INT:
         assert(*(const int64_t *)member >= 0); // no message has negative values
-        return (uint64_t) * (const int64_t *)member;
+        return (uint64_t)*(const int64_t *)member;
     case MSGPACK_BOOL:
         return *(const bool *)member;
     case MSGPACK_STR:

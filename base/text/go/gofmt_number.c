@@ -300,8 +300,7 @@ bool gofmt_parse_u64(str s, uint64_t *ret)
             continue;
         }
         unsigned digit = (unsigned)char_hex(c);
-        if (digit >= base || __builtin_mul_overflow(value, base, &value) ||
-            __builtin_add_overflow(value, digit, &value))
+        if (digit >= base || ckd_mul(&value, value, base) || ckd_add(&value, value, digit))
             return false;
         count++;
     }

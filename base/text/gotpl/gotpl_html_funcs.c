@@ -417,10 +417,9 @@ static bool esc_css_value(TPL_ARGS)
 // ---- the table --------------------------------------------------------------------------------
 
 #define ESCAPER(text, fn)                                                                          \
-    {                                                                                              \
-        .name = {"_html_template_" text, sizeof("_html_template_" text) - 1},                      \
-        .variadic = &TPL_ANY, .call = (fn)                                                         \
-    }
+    {.name = {"_html_template_" text, sizeof("_html_template_" text) - 1},                         \
+     .variadic = &TPL_ANY,                                                                         \
+     .call = (fn)}
 
 const struct tpl_func HTML_ESCAPERS[ESC_COUNT] = {
     [ESC_ATTR] = ESCAPER("attrescaper", esc_attr),

@@ -124,9 +124,9 @@ static enum html_attr attr_of(enum html_element element, str name)
 
 static struct html_context tag(struct html_context c, str s, size_t *ret_n, struct arena *mem)
 {
-    static const enum html_state BODY[] = {
-        [EL_NONE] = ST_TEXT,       [EL_SCRIPT] = ST_JS,    [EL_STYLE] = ST_CSS,
-        [EL_TEXTAREA] = ST_RCDATA, [EL_TITLE] = ST_RCDATA, [EL_META] = ST_TEXT};
+    static const enum html_state BODY[] = {[EL_NONE] = ST_TEXT,    [EL_SCRIPT] = ST_JS,
+                                           [EL_STYLE] = ST_CSS,    [EL_TEXTAREA] = ST_RCDATA,
+                                           [EL_TITLE] = ST_RCDATA, [EL_META] = ST_TEXT};
     size_t i = skip_space(s, 0);
     *ret_n = s.n;
     if (i == s.n)

@@ -245,15 +245,9 @@ static void time_put_text(const struct tpl_value *v, struct buf *out)
     buf_put_gotime_string(out, time_of(v));
 }
 
-#define NAME(text) .name = {text, sizeof(text) - 1}
-#define METHOD(text, fn)                                                                           \
-    {                                                                                              \
-        NAME(text), .call = (fn)                                                                   \
-    }
-#define METHOD1(text, p, fn)                                                                       \
-    {                                                                                              \
-        NAME(text), .params = {p}, .call = (fn)                                                    \
-    }
+#define NAME(text)           .name = {text, sizeof(text) - 1}
+#define METHOD(text, fn)     {NAME(text), .call = (fn)}
+#define METHOD1(text, p, fn) {NAME(text), .params = {p}, .call = (fn)}
 
 static const struct tpl_func TIME_METHODS[] = {
     METHOD1("Add", &TPL_DURATION, time_add),

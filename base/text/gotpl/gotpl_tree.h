@@ -98,7 +98,7 @@ struct node {
 };
 
 // Keep nodes small: a configuration may have very many templated fields.
-_Static_assert(sizeof(struct node) == 64, "a node grew");
+static_assert(sizeof(struct node) == 64, "a node grew");
 
 struct tpl_tree {
     str name;                // first, for map_eq_str

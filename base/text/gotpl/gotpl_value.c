@@ -7,18 +7,11 @@
 
 // ---- types ------------------------------------------------------------------------------------
 
-#define NAMED(kind_, text)                                                                         \
-    {                                                                                              \
-        .name = {text, sizeof(text) - 1}, .kind = (kind_), .is_named = true                        \
-    }
+#define NAMED(kind_, text) {.name = {text, sizeof(text) - 1}, .kind = (kind_), .is_named = true}
 #define LIST_OF(element, text)                                                                     \
-    {                                                                                              \
-        .name = {text, sizeof(text) - 1}, .kind = TPL_KIND_LIST, .elem = (element)                 \
-    }
+    {.name = {text, sizeof(text) - 1}, .kind = TPL_KIND_LIST, .elem = (element)}
 #define MAP_OF(key_, element, text)                                                                \
-    {                                                                                              \
-        .name = {text, sizeof(text) - 1}, .kind = TPL_KIND_MAP, .key = (key_), .elem = (element)   \
-    }
+    {.name = {text, sizeof(text) - 1}, .kind = TPL_KIND_MAP, .key = (key_), .elem = (element)}
 
 const struct tpl_type TPL_BOOL = NAMED(TPL_KIND_BOOL, "bool");
 const struct tpl_type TPL_INT = NAMED(TPL_KIND_INT, "int");

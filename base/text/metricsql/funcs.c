@@ -2,10 +2,7 @@
 #include "base/text/metricsql/funcs.h"
 
 #define FUNC(text, class_, push_, ...)                                                             \
-    {                                                                                              \
-        .name = {"" text, sizeof(text) - 1}, .class = class_, .push = push_,                       \
-        .series_arg = __VA_ARGS__                                                                  \
-    }
+    {.name = {"" text, sizeof(text) - 1}, .class = class_, .push = push_, .series_arg = __VA_ARGS__}
 #define ROLLUP(text, push, ...)    FUNC(text, MQL_FUNC_ROLLUP, MQL_PUSH_##push, __VA_ARGS__)
 #define TRANSFORM(text, push, ...) FUNC(text, MQL_FUNC_TRANSFORM, MQL_PUSH_##push, __VA_ARGS__)
 #define AGGREGATE(text, push, ...) FUNC(text, MQL_FUNC_AGGREGATE, MQL_PUSH_##push, __VA_ARGS__)

@@ -20,9 +20,9 @@
 
 #define MQL_TEXT_BYTES_MAX   ((size_t)256 << 10)
 #define MQL_NESTING_MAX      250 // the deepest nesting of brackets, signs and operators, as written
-#define MQL_HEIGHT_MAX       1000 // the most levels in the tree; a + b + … has one per operator
-#define MQL_LIST_MAX         2000 // the most templates in a WITH, or names in by(…) and the like
-#define MQL_EXPANSION_MAX    100000            // the most nodes that expanding templates may create
+#define MQL_HEIGHT_MAX       1000   // the most levels in the tree; a + b + … has one per operator
+#define MQL_LIST_MAX         2000   // the most templates in a WITH, or names in by(…) and the like
+#define MQL_EXPANSION_MAX    100000 // the most nodes that expanding templates may create
 #define MQL_STRING_BYTES_MAX ((size_t)1 << 20) // the longest string, after templates are expanded
 
 // Parses, expands, simplifies and checks: a tree for evaluation, or NULL.

@@ -18,12 +18,7 @@ struct builtin {
 };
 
 #define BUILTIN(name, definition)                                                                  \
-    {                                                                                              \
-        {name, sizeof(name) - 1},                                                                  \
-        {                                                                                          \
-            "WITH (" definition ") 0", sizeof("WITH (" definition ") 0") - 1                       \
-        }                                                                                          \
-    }
+    {{name, sizeof(name) - 1}, {"WITH (" definition ") 0", sizeof("WITH (" definition ") 0") - 1}}
 
 static const struct builtin BUILTINS[MQL_BUILTIN_COUNT] = {
     BUILTIN("ru", "ru(freev, maxv) ="

@@ -8,10 +8,7 @@ struct op_info {
     int rank;
 };
 
-#define OP(text, rank)                                                                             \
-    {                                                                                              \
-        {"" text, sizeof(text) - 1}, rank                                                          \
-    }
+#define OP(text, rank) {{"" text, sizeof(text) - 1}, rank}
 
 static const struct op_info OPS[] = {
     [MQL_OP_NONE] = OP("", 0),         [MQL_OP_DEFAULT] = OP("default", -1),

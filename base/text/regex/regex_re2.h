@@ -4,7 +4,6 @@
 // A program is compiled on first use, by any thread, so patterns that regex.c matches by itself use
 // none of libre2's memory.
 #pragma once
-#include <stdbool.h>
 #include <stddef.h>
 
 #ifdef __cplusplus

@@ -108,10 +108,11 @@ struct yaml_field {
 };
 
 #define YAML_FIELD(struct_, member, name_, type_, ...)                                             \
-    {                                                                                              \
-        .name = (name_), .type = (type_), .offset = offsetof(struct_, member),                     \
-        .bytes = sizeof(typeof(((struct_ *)0)->member)), __VA_ARGS__                               \
-    }
+    {.name = (name_),                                                                              \
+     .type = (type_),                                                                              \
+     .offset = offsetof(struct_, member),                                                          \
+     .bytes = sizeof(typeof(((struct_ *)0)->member)),                                              \
+     __VA_ARGS__}
 #define YAML_SEEN(struct_, member) .seen_end = offsetof(struct_, member) + 1
 
 struct yaml_error {

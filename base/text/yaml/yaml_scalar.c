@@ -84,7 +84,7 @@ static bool parse_digits(str s, unsigned base, uint64_t *ret)
     uint64_t x = 0;
     for (size_t i = 0; i < s.n; i++) {
         unsigned d = (unsigned)char_hex(s.p[i]);
-        if (d >= base || __builtin_mul_overflow(x, base, &x) || __builtin_add_overflow(x, d, &x))
+        if (d >= base || ckd_mul(&x, x, base) || ckd_add(&x, x, d))
             return false;
     }
     *ret = x;

@@ -7,10 +7,7 @@ static const struct {
     str name;
     size_t offset;
 } SETTINGS[] = {
-#define SETTING(member)                                                                            \
-    {                                                                                              \
-        {#member, sizeof(#member) - 1}, offsetof(struct aws_profile, member)                       \
-    }
+#define SETTING(member) {{#member, sizeof(#member) - 1}, offsetof(struct aws_profile, member)}
     {S_INIT("aws_access_key_id"), offsetof(struct aws_profile, access_key)},
     {S_INIT("aws_secret_access_key"), offsetof(struct aws_profile, secret_key)},
     {S_INIT("aws_session_token"), offsetof(struct aws_profile, session_token)},

@@ -11,9 +11,9 @@
 #include "notify/truncate.h"
 
 // AWS' limits.
-#define MESSAGE_BYTES_MAX        ((size_t)256 << 10) // with the names, types and values of the attributes
-#define SMS_GSM_MAX              1530                // characters, if all are in the GSM alphabet
-#define SMS_UNICODE_MAX          630                 // UTF-16 units of any other SMS
+#define MESSAGE_BYTES_MAX ((size_t)256 << 10) // with the names, types and values of the attributes
+#define SMS_GSM_MAX       1530                // characters, if all are in the GSM alphabet
+#define SMS_UNICODE_MAX   630                 // UTF-16 units of any other SMS
 #define ATTRIBUTE_NAME_BYTES_MAX 256
 #define SUBJECT_RUNES_MAX        99
 #define ATTRIBUTE_TYPE           S("String")

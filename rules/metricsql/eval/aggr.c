@@ -42,11 +42,9 @@ static bool read_label(struct aggr *a)
 static aggr_group_fn reduce_columns;
 
 #define A(text, fn, min, max, ...)                                                                 \
-    {                                                                                              \
-        .name = text, .group = fn, .args_min = min, .args_max = max, __VA_ARGS__                   \
-    }
-#define COLUMN(text, fn, ...)         A(text, reduce_columns, 1, ARGS_ANY, .reduce = fn, __VA_ARGS__)
-#define INCREMENTAL(text, fn)         COLUMN(text, fn, .is_incremental = true)
+    {.name = text, .group = fn, .args_min = min, .args_max = max, __VA_ARGS__}
+#define COLUMN(text, fn, ...) A(text, reduce_columns, 1, ARGS_ANY, .reduce = fn, __VA_ARGS__)
+#define INCREMENTAL(text, fn) COLUMN(text, fn, .is_incremental = true)
 #define PICK(text, fn, min, max, ...) A(text, fn, min, max, .keeps_labels = true, __VA_ARGS__)
 #define RANKED(text, fn, ...)                                                                      \
     PICK(text, aggr_topk_range, 2, 3, .read = read_scalar, .reduce = fn, __VA_ARGS__)

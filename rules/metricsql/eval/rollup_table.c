@@ -27,15 +27,9 @@ bool rollup_read_args(struct eval *q, const struct range *r, const struct mql_ve
 #define COUNTER ROLLUP_COUNTER
 #define IN_AGGR ROLLUP_IN_AGGR
 
-#define FA(text, fn, flags, args)                                                                  \
-    {                                                                                              \
-        text, fn, flags, args, args, ROLLUP_PLAIN, PREPARE_NOTHING                                 \
-    }
-#define F(text, fn, flags) FA(text, fn, flags, 1)
-#define FM(text, flags, prepare)                                                                   \
-    {                                                                                              \
-        text, NULL, flags, 1, 2, ROLLUP_MIN_MAX, prepare                                           \
-    }
+#define FA(text, fn, flags, args) {text, fn, flags, args, args, ROLLUP_PLAIN, PREPARE_NOTHING}
+#define F(text, fn, flags)        FA(text, fn, flags, 1)
+#define FM(text, flags, prepare)  {text, NULL, flags, 1, 2, ROLLUP_MIN_MAX, prepare}
 
 // Sorted by name.
 static const struct rollup_func FUNCS[] = {

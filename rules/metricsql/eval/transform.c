@@ -174,9 +174,7 @@ static bool transform_union(struct transform *t, struct mql_vec *ret)
 // ---- the table ---------------------------------------------------------------------------------
 
 #define ROW(text, min, max, letters, ...)                                                          \
-    {                                                                                              \
-        .name = text, .args_min = min, .args_max = max, .kinds = letters, __VA_ARGS__              \
-    }
+    {.name = text, .args_min = min, .args_max = max, .kinds = letters, __VA_ARGS__}
 #define T(text, min, max, kinds, ...)    ROW(text, min, max, kinds, .fn = __VA_ARGS__)
 #define EACH(text, min, max, kinds, ...) ROW(text, min, max, kinds, .each = __VA_ARGS__)
 #define SERIES(text, ...)                EACH(text, 1, 1, "v", __VA_ARGS__)

@@ -24,8 +24,8 @@ static str field_text(const cJSON *fields, const char *name, struct arena *mem)
     return case_get_text(fields, name, mem);
 }
 
-#define U32(name) (uint32_t) case_get_i64(f, name)
-#define U16(name) (uint16_t) case_get_i64(f, name)
+#define U32(name) (uint32_t)case_get_i64(f, name)
+#define U16(name) (uint16_t)case_get_i64(f, name)
 
 static bool put_message(const cJSON *c, const cJSON *f, struct arena *mem, struct buf *out)
 {

@@ -68,7 +68,7 @@ struct quiet {
 static void quiet_init(struct quiet *q, struct arena *mem)
 {
     static str no_server[1];
-    char *argv[] = {(char *)(uintptr_t) "vmalert"};
+    char *argv[] = {(char *)(uintptr_t)"vmalert"};
     *q = (struct quiet){.err = ERR_INIT};
     fake_env_init(&q->fake);
     q->flags = vmalert_flags(&q->opt, mem);

@@ -550,12 +550,7 @@ static void play(void **path)
 }
 
 #define DIALOGUE(topic)                                                                            \
-    {                                                                                              \
-        .name = (topic), .test_func = play, .initial_state = (char[])                              \
-        {                                                                                          \
-            DIRECTORY topic ".cases"                                                               \
-        }                                                                                          \
-    }
+    {.name = (topic), .test_func = play, .initial_state = (char[]){DIRECTORY topic ".cases"}}
 
 int test_dialogues(void)
 {

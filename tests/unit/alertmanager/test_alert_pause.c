@@ -37,7 +37,7 @@ static struct post next_post(struct story *s, bool is_firing)
 static void post_during_pause(struct story *s, bool is_firing, uint64_t to)
 {
     struct post what = next_post(s, is_firing);
-    buf_printf(&s->text, " %c%c@%lld", is_firing ? 'F' : 'R', " rpb"[to], (long long)s -> w.now);
+    buf_printf(&s->text, " %c%c@%lld", is_firing ? 'F' : 'R', " rpb"[to], (long long)s->w.now);
     if ((to & TO_RUNNING) && post(&s->w, RUNNING, what) == POST_CHANGED)
         put_replica(&s->w.at[RUNNING], &s->replicas[s->replica_count++]);
     what.waited = -s->w.now;

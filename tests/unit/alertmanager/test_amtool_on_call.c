@@ -145,7 +145,7 @@ static void failures_name_their_cause(void **state)
 #define EVENT(kind, time, more) "{\"kind\":\"" kind "\",\"time\":\"2026-03-01T" time "Z\"," more "}"
 #define PAGE_OF(event)          "{\"events\":[" event "],\"next\":\"more\"}"
 #define DISK                    "\"labels\":{\"alertname\":\"Disk\",\"host\":\"a\\u001b[31m\\n\"},"
-#define PAGER                   "\"receiver\":\"pager\",\"integration\":\"webhook[0]\",\"firing\":1,"
+#define PAGER "\"receiver\":\"pager\",\"integration\":\"webhook[0]\",\"firing\":1,"
 
 static void pages_become_one_line_per_event(void **state)
 {

@@ -4,7 +4,7 @@
 // minutes, and the expected notifications have their times in seconds.
 #include "tests/unit/alertmanager/dispatch_world.h"
 
-#define ROOT           "route: {receiver: r, group_wait: 0s, group_interval: 5m, repeat_interval: 4h"
+#define ROOT "route: {receiver: r, group_wait: 0s, group_interval: 5m, repeat_interval: 4h"
 #define LEVELS(routes) ROOT ", routes: [{continue: true}, " routes "]}\n" PEOPLE INTERVALS
 #define PEOPLE         "receivers: [{name: r}, {name: q}, {name: y}, {name: z}]\n"
 #define INTERVALS                                                                                  \

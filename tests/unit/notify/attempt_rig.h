@@ -17,7 +17,7 @@
 #include "tests/support/request_body.h"
 
 #define RIG_CALLS_MAX 8
-#define RIG_HASH      "cc9772a1ec901d26ef71dae861793e4d08979fa5030a3f0a5f3ba549f1f2d0b6" // of the group
+#define RIG_HASH "cc9772a1ec901d26ef71dae861793e4d08979fa5030a3f0a5f3ba549f1f2d0b6" // of the group
 
 struct http_call { // a request, kept when it has ended
     struct attempt_rig *rig;

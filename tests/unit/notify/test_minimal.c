@@ -13,10 +13,7 @@
 #include "notify/integrations/victorops.h"
 #include "tests/unit/notify/attempt_rig.h"
 
-#define SERVICE                                                                                    \
-    {                                                                                              \
-        S("http://service/"), true                                                                 \
-    }
+#define SERVICE      {S("http://service/"), true}
 #define KEEP         S("KEEP")
 #define OMIT         S("OMIT")
 #define IMAGE        S("https://example.org/OMIT.png")

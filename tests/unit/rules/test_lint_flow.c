@@ -105,10 +105,7 @@ static const struct {
     const char *const *patterns;
     size_t count;
 } CLASSES[] = {
-#define CLASS(letter, patterns)                                                                    \
-    {                                                                                              \
-        letter, patterns, ARRAY_LEN(patterns)                                                      \
-    }
+#define CLASS(letter, patterns) {letter, patterns, ARRAY_LEN(patterns)}
     CLASS('E', EXPRS),     CLASS('X', LEAVES), CLASS('S', SELECTORS),  CLASS('N', METRICS),
     CLASS('F', FILTERS),   CLASS('L', LABELS), CLASS('V', VALUES),     CLASS('R', REGEXES),
     CLASS('O', OPERATORS), CLASS('J', JOINS),  CLASS('A', AGGREGATES), CLASS('M', MATCHINGS),

@@ -26,7 +26,7 @@ static void lab_write(void *owner, enum log_level level, str line)
 
 static bool lab_init(struct lab *lab, const char *const *args, int count, struct err *err)
 {
-    char *argv[8] = {(char *)(uintptr_t) "vmalert"};
+    char *argv[8] = {(char *)(uintptr_t)"vmalert"};
     *lab = (struct lab){0};
     fake_env_init(&lab->f);
     lab->sink = (struct log_sink){.now = lab_now, .write = lab_write, .owner = lab};

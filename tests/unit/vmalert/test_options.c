@@ -12,7 +12,7 @@ struct line {
 
 static bool line_parse(struct line *l, const char *const *args, int count)
 {
-    char *argv[16] = {(char *)(uintptr_t) "vmalert"};
+    char *argv[16] = {(char *)(uintptr_t)"vmalert"};
     *l = (struct line){.err = ERR_INIT};
     for (int i = 0; i < count; i++)
         argv[i + 1] = (char *)(uintptr_t)args[i];

@@ -14,7 +14,7 @@ struct parsed {
 
 static void parse(struct parsed *p, const char *const *args, int count)
 {
-    char *argv[32] = {(char *)(uintptr_t) "vmalert"};
+    char *argv[32] = {(char *)(uintptr_t)"vmalert"};
     struct err err = ERR_INIT;
     *p = (struct parsed){0};
     fake_env_init(&p->fake);

@@ -18,10 +18,11 @@ static struct values {
 } v;
 
 #define FLAG(member, type_, ...)                                                                   \
-    {                                                                                              \
-        .name = #member, .type = (type_), .to = &v.member, .is_set = &v.is_set[__COUNTER__],       \
-        __VA_ARGS__                                                                                \
-    }
+    {.name = #member,                                                                              \
+     .type = (type_),                                                                              \
+     .to = &v.member,                                                                              \
+     .is_set = &v.is_set[__COUNTER__],                                                             \
+     __VA_ARGS__}
 #define ITEMS(array)    .items = (array), .count = ARRAY_LEN(array)
 #define COMMANDS(array) .commands = (array), .command_count = ARRAY_LEN(array)
 

@@ -167,7 +167,7 @@ static void utf8_is_decoded_as_go_decodes_it(void **state)
         bool is_valid;
     } CASES[] = {
         {"", 0, true},          {"abc", 3, true},
-        {"é日🙂", 3, true}, {"\xff", 1, false},
+        {"é日🙂", 3, true},     {"\xff", 1, false},
         {"\xc0\x80", 2, false}, {"\xed\xa0\x80", 3, false},
         {"\xe6\x97", 2, false}, {"\xf4\x90\x80\x80", 4, false},
         {"a\x80z", 3, false},   {"\xef\xbf\xbd", 1, true},
