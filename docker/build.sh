@@ -7,7 +7,8 @@
 #   docker/build.sh --no-cache                             with Debian's latest updates
 #   docker/build.sh --save <directory>                     for PLATFORMS, as OCI archives and IMAGE-TAGS; needs buildah
 #
-# BUILDER is docker, podman or buildah; the default is the first that is installed. DEBIAN names the base image.
+# BUILDER is docker, podman or buildah; the default is the first that is installed. DEBIAN names the base image,
+# and MICROMAMBA an image with /usr/bin/micromamba, which installs the compiler.
 # PLATFORMS is by default linux/amd64,linux/arm64. SOURCE_URL, the address of the repository, becomes a label.
 # Builds with the same UPDATED_AT share their Debian packages, and one with a new value takes the latest.
 set -euo pipefail
@@ -48,7 +49,8 @@ build() {
     [ -z "$archives" ] || names=(--manifest "${tags[0]}" --platform "${PLATFORMS:-linux/amd64,linux/arm64}" --format oci
         --build-arg "BUILDPLATFORM=$(buildah info --format '{{.host.os}}/{{.host.arch}}')") # buildah 1.28 does not set it
     "$builder" build "${cache_flags[@]}" --file "docker/$1.Dockerfile" "${names[@]}" --build-arg "TOCSIN_COMMIT=$commit" \
-        ${DEBIAN:+--build-arg "DEBIAN=$DEBIAN"} ${UPDATED_AT:+--build-arg "UPDATED_AT=$UPDATED_AT"} \
+        ${DEBIAN:+--build-arg "DEBIAN=$DEBIAN"} ${MICROMAMBA:+--build-arg "MICROMAMBA=$MICROMAMBA"} \
+        ${UPDATED_AT:+--build-arg "UPDATED_AT=$UPDATED_AT"} \
         --label "org.opencontainers.image.version=$version" --label "org.opencontainers.image.revision=$commit" \
         ${SOURCE_URL:+--label "org.opencontainers.image.source=$SOURCE_URL"} .
     if [ -n "$archives" ]; then

@@ -18,11 +18,12 @@ tools() {
     local wanted=("${TOOL_PACKAGES[@]}" "${LIBRARY_PACKAGES[@]/%/:$arch}" "busybox:$arch" ca-certificates tzdata dpkg-dev file)
     if [ "$arch" != "$native" ]; then
         dpkg --add-architecture "$arch"
-        wanted+=("g++-${triplet/_/-}" "pkgconf:$arch" "libstdc++6:$arch" qemu-user)
+        wanted+=("binutils-${triplet/_/-}" "libc6-dev:$arch" "pkgconf:$arch" "libstdc++6:$arch" qemu-user)
     fi
     apt-get -qq -o Acquire::Retries=3 update
     DEBIAN_FRONTEND=noninteractive apt-get -qq -o Acquire::Retries=3 upgrade >/dev/null
     install_packages "${wanted[@]}"
+    tests/tools/toolchain.sh /usr/local "$arch" cmake
 }
 
 programs() {

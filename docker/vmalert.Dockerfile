@@ -5,10 +5,13 @@
 
 # The programs, one layer that all images and Debian 12's packages share.
 ARG DEBIAN=debian:12-slim
+ARG MICROMAMBA=mambaorg/micromamba:2
+FROM --platform=$BUILDPLATFORM $MICROMAMBA AS micromamba
 FROM --platform=$BUILDPLATFORM $DEBIAN AS build
 ARG TARGETARCH
 WORKDIR /src
-COPY tests/tools/setup.sh tests/tools/
+COPY --from=micromamba /usr/bin/micromamba /usr/local/bin/
+COPY tests/tools/setup.sh tests/tools/toolchain.sh tests/tools/
 COPY docker/stage.sh docker/
 # A new value keeps the builder from reusing a layer with older Debian packages.
 ARG UPDATED_AT

@@ -25,10 +25,12 @@ jobs:
       BUILDAH_ISOLATION: chroot
       SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}
     steps:
-      - run: apt-get update && apt-get install --yes ca-certificates git && git config --global safe.directory "$PWD"
+      - run: apt-get update && apt-get install --yes bzip2 ca-certificates git && git config --global safe.directory "$PWD"
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+      - run: tests/tools/toolchain.sh /usr/local amd64 cmake
       - uses: azure/setup-helm@v4
       - name: Check that the tag is the version
         run: grep -F "#define TOCSIN_VERSION \"${GITHUB_REF_NAME#v}\"" base/core/version.h

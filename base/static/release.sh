@@ -9,6 +9,7 @@
 #
 # TOCSIN_VERSIONS=<LIBRARIES.txt of a release> repeats that release with the same libraries, which gives the same bytes.
 # TOCSIN_MAINTAINER='Name <address>' names the maintainer of the Debian packages.
+# The compiler for another architecture than the machine's is installed with micromamba.
 # DEBIAN and DEBIAN_13 name the base images in which packages and images are built. Their apt must have the security updates.
 set -euo pipefail
 umask 022
@@ -103,6 +104,7 @@ make_packages() {
     logged "build the packages" buildah build --layers --format oci --platform "linux/$1" --output "$files" \
         --file docker/packages.Dockerfile --build-arg "BUILDPLATFORM=linux/$(dpkg --print-architecture)" \
         --build-arg "DEBIAN=$3" --build-arg "UPDATED_AT=$UPDATED_AT" --build-arg "TOCSIN_COMMIT=$commit" \
+        ${MICROMAMBA:+--build-arg "MICROMAMBA=$MICROMAMBA"} \
         --build-arg "TOCSIN_MAINTAINER=${TOCSIN_MAINTAINER:-}" --build-arg "STEPS=${*:4}" .
     for package in "$files"/*.deb; do # A release page renames a file with a tilde, which SHA256SUMS would then miss.
         cp "$package" "$dist/$(basename "$package" | tr '~' -)"
@@ -125,7 +127,7 @@ make_images() {
 make_sbom() {
     local arch
     for arch in "${architectures[@]}"; do
-        sed "s/^gcc /gcc-12 /; s/^/$name-linux-$arch.tar.gz /" "build/static-$arch/libraries/contents.txt"
+        sed "s/^/$name-linux-$arch.tar.gz /" "build/static-$arch/libraries/contents.txt"
         sed "s/^/$name-images-$arch /" "build/debian12-$arch/contents.txt"
     done | jq --null-input --raw-input --arg version "$version" --arg commit "$commit" --from-file base/static/sbom.jq \
         >"$dist/$name-sbom.cdx.json"

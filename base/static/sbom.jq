@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Makes a CycloneDX document from lines "<artifact> <Debian source package> <version>". Takes $version and $commit.
-def purl: "pkg:deb/debian/\(.name | @uri)@\(.version | @uri)?arch=source&distro=debian-12";
+def purl:
+  if .name == "gcc" then "pkg:generic/gcc@\(.version)" # the static programs' compiler is not Debian's
+  else "pkg:deb/debian/\(.name | @uri)@\(.version | @uri)?arch=source&distro=debian-12" end;
 
 [inputs | split(" ") | {artifact: .[0], name: .[1], version: .[2]}] as $rows
 | ($rows | map(.artifact) | unique) as $artifacts

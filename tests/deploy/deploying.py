@@ -69,8 +69,9 @@ def base_image(release: str) -> str:
     """A bare Debian as an image, in a store below build/ that all later buildah commands use. Nothing is pulled.
 
     Like Debian's own image, and unlike debootstrap's tree, it has the security updates among its sources.
+    It also stands in for micromamba's image, and trusts the CAs that were added to this machine.
     """
-    require("buildah", "debootstrap", root=True)
+    require("buildah", "debootstrap", "micromamba", root=True)
     store = BUILD / "images"
     store.mkdir(exist_ok=True, parents=True)
     (store / "storage.conf").write_text(f'[storage]\ndriver = "overlay"\ngraphroot = "{store}/root"\nrunroot = "{store}/run"\n')
@@ -81,7 +82,10 @@ def base_image(release: str) -> str:
         run("buildah", "add", container, debian_tree(f"bare-{release}", release, ["apt"]), "/")
         run("buildah", "run", container, "--", "sed", "-i", "-E", r"p; s/(\S+) (\S+) main/\1-security \2-security main/",
             "/etc/apt/sources.list")
+        run("buildah", "copy", container, os.path.realpath(shutil.which("micromamba")), "/usr/bin/micromamba")
+        run("buildah", "copy", container, "/usr/local/share/ca-certificates", "/usr/local/share/ca-certificates")
         run("buildah", "commit", "--rm", container, base)
+    os.environ.setdefault("MICROMAMBA", base)
     return base
 
 

@@ -148,7 +148,6 @@ class Files(unittest.TestCase):
     def test_images_and_tarballs_have_the_same_security_updates(self):
         names = [component["name"] for component in json.loads(self.file("*-sbom.cdx.json").read_text())["components"]]
         self.assertEqual([names.count(name) for name in ("glibc", "gnutls28", "openssl")], [1, 1, 1])
-        self.assertNotIn("gcc", names, "scanners know the source package as gcc-12")
 
     def test_a_release_page_renames_no_file(self):
         self.assertEqual([name for name in os.listdir(self.dist) if not re.fullmatch(r"[\w.-]+", name)], [])
