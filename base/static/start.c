@@ -5,12 +5,12 @@
 
 // base/service/zoneinfo.h has the format. libraries.sh writes the file.
 const char ZONEINFO_BUILT_IN[] = {
-#embed < root / zones.bin> suffix(, 0)
+#embed "root/zones.bin" suffix(, 0)
 };
 
 // For base/io/process/library_metrics.h. libraries.sh writes this file too.
 const char PACKAGES_BUILT_IN[] = {
-#embed < contents.txt> suffix(, 0)
+#embed "contents.txt" suffix(, 0)
 };
 
 // glibc would load the modules that /etc/nsswitch.conf names. "files" and "dns" are built in.
