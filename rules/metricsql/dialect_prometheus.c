@@ -335,5 +335,5 @@ struct mql_objection mql_check_for_prometheus(str text, struct arena *mem)
     if (tree && check_tokens(&c, text))
         check_operand(&c, tree, "the result");
     c.found.text = arena_str(mem, c.found.text);
-    return c.found;
+    return c.found; // NOLINT(clang-analyzer-core.StackAddressEscape): it does not include c.mem
 }

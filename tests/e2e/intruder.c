@@ -50,6 +50,7 @@ static bool can_fork(void)
 
 static bool can_map(int protection, int later_protection)
 {
+    // NOLINTNEXTLINE(clang-analyzer-security.MmapWriteExec): the sandbox must refuse that
     void *page = mmap(NULL, PAGE_BYTES, protection, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (page == MAP_FAILED)
         return false;

@@ -8,9 +8,10 @@ cd "$(dirname "$0")/../.."
 database=$1
 shift
 
-# linted <pattern>: the files with such a name that are not exempt.
+# linted <pattern>: the files with such a name that are not exempt. base/static embeds files that only a
+# static build has.
 linted() {
-    find base gossip rules notify alertmanager vmalert tests -name "$1" | sort |
+    find base gossip rules notify alertmanager vmalert tests -name "$1" -not -path 'base/static/*' | sort |
         grep -vxFf tests/tools/tidy_exempt.txt
 }
 

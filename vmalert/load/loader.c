@@ -137,7 +137,7 @@ static bool read_file(struct rule_reader *r, str path, str source, struct err *e
 {
     uint64_t hash = hash_seeded(r->seed, path);
     defer(buf_done) struct buf raw = {0};
-    str text;
+    str text = {0};
     struct rule_file_text *known = map_find(&r->by_name, hash, map_eq_str, &path);
     if (known) { // two items of -rule match this file
         known->error = arena_printf(

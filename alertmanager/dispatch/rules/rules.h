@@ -67,8 +67,9 @@ struct wait_start levels_wait_start(const struct group *g, const struct alert *a
 mono_ns levels_ordinary_page_at(const struct group *g, const struct alert *a, const struct wait *w);
 // Returns the shortest wait of the alert's levels. It ignores other levels with a wait of 0.
 dur_ns levels_shortest_wait(const struct group *g, const struct alert *a);
-bool levels_is_page_delayed(const struct group_entry *ordinary, const struct wait *w);
-bool levels_needs_flush_for_reminder(const struct group_entry *ordinary, const struct wait *w);
+// In both, m is an entry of an ordinary route.
+bool levels_is_page_delayed(const struct group_entry *m, const struct wait *w);
+bool levels_needs_flush_for_reminder(const struct group_entry *m, const struct wait *w);
 struct group_entry *levels_next_paging_entry(struct group_entry *from);
 
 // Iterates over the alert's entries in the groups of ordinary routes that can page now.

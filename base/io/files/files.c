@@ -273,12 +273,13 @@ void files_tidy(struct env *env, str path)
     str name;
     defer(char_free_p) char *dir = dir_c(path, &name);
     DIR *d = opendir(dir);
-    for (const struct dirent *entry; d && (entry = readdir(d)) != NULL;) {
+    int fd = d ? dirfd(d) : -1;
+    for (const struct dirent *entry; fd >= 0 && (entry = readdir(d)) != NULL;) {
         if (env_is_temporary(str_c(entry->d_name), name))
-            unlinkat(dirfd(d), entry->d_name, 0);
+            unlinkat(fd, entry->d_name, 0);
         else if (str_starts(str_c(entry->d_name), name) &&
                  file_mode_of(env, path) == FILE_MODE_PRIVATE)
-            make_private(dirfd(d), entry->d_name);
+            make_private(fd, entry->d_name);
     }
     if (d)
         closedir(d);

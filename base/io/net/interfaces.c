@@ -40,7 +40,7 @@ static void read_routes_v4(struct default_names *ret)
     if (!file)
         return;
     for (int i = 0; i < ROUTE_LINES_MAX && fgets(line, sizeof(line), file); i++) {
-        // NOLINTNEXTLINE(cert-err34-c): the kernel wrote it, in fixed width
+        // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the kernel wrote it
         int got = sscanf(line, "%15s %x %*x %x %*d %*d %*d %x", name, &destination, &flags, &mask);
         if (got == 4 && destination == 0 && mask == 0 && (flags & 1)) // RTF_UP
             add_name(ret, name);
@@ -57,7 +57,7 @@ static void read_routes_v6(struct default_names *ret)
     if (!file)
         return;
     for (int i = 0; i < ROUTE_LINES_MAX && fgets(line, sizeof(line), file); i++) {
-        // NOLINTNEXTLINE(cert-err34-c): the kernel wrote it, in fixed width
+        // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the kernel wrote it
         int got = sscanf(line, "%32s %x %*s %*x %*s %*x %*x %*x %x %15s", destination, &prefix,
                          &flags, name);
         bool is_any = strspn(destination, "0") == 32;

@@ -306,8 +306,6 @@ void msgpack_read_struct(struct cursor *c, const struct msgpack_struct *type, vo
 // Reads the length bytes of a scalar value, if it has any, and returns the size of its payload.
 static size_t read_flat_bytes(struct cursor *c, uint8_t head)
 {
-    if (head < 0x80 || head >= FIXNEG || (head >= NIL && head <= TRUE_))
-        return 0;
     if ((head & 0xe0) == FIXRAW)
         return head & 0x1f;
     if (head >= BIN8 && head < BIN8 + 3)
@@ -322,7 +320,9 @@ static size_t read_flat_bytes(struct cursor *c, uint8_t head)
         return (size_t)1 << (head - INT8);
     if (head >= FIXEXT1 && head < FIXEXT1 + 5)
         return ((size_t)1 << (head - FIXEXT1)) + 1;
-    return cursor_be(c, (size_t)1 << (head - STR8)); // str8 raw16 raw32
+    if (head >= STR8 && head < STR8 + 3)
+        return cursor_be(c, (size_t)1 << (head - STR8));
+    return 0; // nil, a bool or a small integer
 }
 
 // Avoids recursion with a stack of the number of values left at each level.

@@ -99,7 +99,7 @@ struct token lexer_next(struct lexer *l);
 
 // Parses a number token into every representation that fits it. On failure, ret_why has the
 // message.
-bool number_parse(enum token_kind kind, str text, struct number *ret, struct buf *ret_why);
+bool number_parse(enum token_kind kind, str s, struct number *ret, struct buf *ret_why);
 
 // ---- printing --------------------------------------------------------------------------------
 

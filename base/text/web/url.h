@@ -71,7 +71,7 @@ struct url_pieces {
 };
 struct url_pieces url_cut(str url);
 
-bool url_has_control_byte(str url); // such a URL is invalid
+bool url_has_control_byte(str s); // such a URL is invalid
 
 // Returns the URL as Go's client shows it, with user:***@host. The result is in `mem`.
 str url_without_password(str url, struct arena *mem);

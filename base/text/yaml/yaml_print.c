@@ -268,6 +268,7 @@ static void put_list(struct yaml_printer *p, const struct yaml_field *f,
                      const struct yaml_list *list)
 {
     yaml_put_seq_begin(p);
+    assert(list->items || list->count == 0);
     for (size_t i = 0; i < list->count; i++) {
         const void *item = f->type == YAML_T_PTR_LIST
                                ? ((void *const *)list->items)[i]

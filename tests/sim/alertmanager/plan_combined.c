@@ -123,6 +123,7 @@ static bool has_lost_route(const struct setup *s, size_t destination)
 
 static void remove_receiver(struct setup *s, size_t receiver)
 {
+    assert(receiver < 32);
     s->removed_receivers |= 1U << receiver;
     for (size_t i = 0; i < s->webhook_count; i++)
         s->webhooks[i].is_removed |= s->webhooks[i].receiver == receiver;
