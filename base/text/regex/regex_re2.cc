@@ -35,10 +35,7 @@ struct re2_program {
 
 struct re2_program *re2_program_new(const char *pattern, size_t n, size_t program_bytes_max)
 {
-    auto p = std::make_unique<re2_program>();
-    p->pattern.assign(pattern, n);
-    p->bytes_max = static_cast<int64_t>(program_bytes_max);
-    return p.release();
+    return new re2_program{{pattern, n}, static_cast<int64_t>(program_bytes_max), {}, {}};
 }
 
 void re2_program_free(struct re2_program *p)
