@@ -2,11 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Counts instructions on the hot paths of a program (paths.h), and fails if one needs a tenth more than recorded.
 
-The counts are those of the opt preset with Debian 12's compiler and libraries on x86-64, on any such machine and
+The counts are those of the opt preset with GCC 16 and Debian 12's libraries on x86-64, on any such machine and
 however busy it is. Elsewhere they are shown and not judged.
 """
 
 import argparse
+import os
 import pathlib
 import platform
 import re
@@ -16,6 +17,8 @@ import sys
 import tempfile
 
 SPARE = 0.10
+# From 2 KB on, memset uses `rep stosb`, which valgrind counts as one instruction for each byte.
+WITHOUT_REP = {"GLIBC_TUNABLES": f"glibc.cpu.x86_rep_stosb_threshold={1 << 30}"}
 
 
 def numbered(text: str) -> dict[str, int]:
@@ -27,7 +30,7 @@ def count(program: str, folder: pathlib.Path) -> dict[str, int]:
     """Instructions per unit. The profile of the nth path is left as <folder>/path.<n>."""
     done = subprocess.run(["valgrind", "--quiet", "--tool=callgrind", "--zero-before=path_begins*",
                            "--dump-before=path_ends*", f"--callgrind-out-file={folder}/path", program],
-                          stdout=subprocess.PIPE, text=True, check=True)
+                          env=os.environ | WITHOUT_REP, stdout=subprocess.PIPE, text=True, check=True)
     counts = {}
     for n, (name, units) in enumerate(numbered(done.stdout).items(), 1):
         profile = folder / f"path.{n}"
