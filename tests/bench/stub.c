@@ -36,11 +36,11 @@ static void on_report(int signum)
     must_report = 1;
 }
 
-static void put_vector(struct bytes *b)
+static void put_vector(struct bytes *b, long count)
 {
     long now = (long)time(NULL);
     bytes_printf(b, "{\"status\":\"success\",\"data\":{\"resultType\":\"vector\",\"result\":[");
-    for (long i = 0; i < series_count; i++)
+    for (long i = 0; i < count; i++)
         bytes_printf(b,
                      "%s{\"metric\":{\"__name__\":\"requests\",\"instance\":\"10.0.0.%ld:9100\","
                      "\"job\":\"api\"},\"value\":[%ld,\"%ld\"]}",
@@ -48,11 +48,11 @@ static void put_vector(struct bytes *b)
     bytes_printf(b, "]}}");
 }
 
-static void answer(struct connection *c, bool is_query)
+static void answer(struct connection *c, bool is_query, long count)
 {
     struct bytes body = {0}, out = {0};
     if (is_query)
-        put_vector(&body);
+        put_vector(&body, count);
     bytes_printf(&out,
                  "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: %zu\r\n\r\n",
                  body.n);
@@ -82,13 +82,15 @@ static bool serve_one(struct connection *c)
         return false;
     const char *line_end = memchr(c->in.p, '\r', head);
     const char *query = memmem(c->in.p, (size_t)(line_end - c->in.p), "/query", 6);
+    // Tocsin's vmalert asks this by default, and it is not a rule's evaluation.
+    bool is_freshness = query && memmem(c->in.p, whole, "count_over_time%28up", 20);
     if (query) {
-        query_count++;
+        query_count += !is_freshness;
     } else {
         other_count++;
         other_bytes += whole - head;
     }
-    answer(c, query != NULL);
+    answer(c, query != NULL, is_freshness ? 1 : series_count);
     memmove(c->in.p, c->in.p + whole, c->in.n - whole);
     c->in.n -= whole;
     return true;
