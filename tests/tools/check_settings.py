@@ -56,10 +56,20 @@ def listed():
             for name in re.findall(r"`-*([^`]+)`", names)]
 
 
+@functools.cache
+def database_for_clang() -> pathlib.Path:
+    """A folder with the build's compile commands, but without the option that only GCC knows."""
+    build = pathlib.Path(sys.argv[1])
+    commands = (build / "compile_commands.json").read_text().replace(" -fzero-init-padding-bits=unions", "")
+    (build / "for_clang").mkdir(exist_ok=True)
+    (build / "for_clang/compile_commands.json").write_text(commands)
+    return build / "for_clang"
+
+
 def matches(matcher, files):
     """The text of each; offsetof is made an expression that names its member."""
     run = subprocess.run(
-        ["clang-query-22", "-p", sys.argv[1], "--extra-arg=-w", "--extra-arg=-D__builtin_offsetof(t,m)=((size_t)&((t*)0)->m)",
+        ["clang-query-22", "-p", database_for_clang(), "--extra-arg=-w", "--extra-arg=-D__builtin_offsetof(t,m)=((size_t)&((t*)0)->m)",
          "-c", "set bind-root false", "-c", "set output dump", "-c", "match " + matcher, *files],
         capture_output=True, text=True, check=False)
     if run.returncode != 0:
