@@ -69,7 +69,8 @@ def database_for_clang() -> pathlib.Path:
 def matches(matcher, files):
     """The text of each; offsetof is made an expression that names its member."""
     run = subprocess.run(
-        ["clang-query-22", "-p", database_for_clang(), "--extra-arg=-w", "--extra-arg=-D__builtin_offsetof(t,m)=((size_t)&((t*)0)->m)",
+        ["clang-query-22", "-p", database_for_clang(), "--extra-arg=-w",
+         "--extra-arg=-D__builtin_offsetof(t,m)=((size_t)&((t*)0)->m)",
          "-c", "set bind-root false", "-c", "set output dump", "-c", "match " + matcher, *files],
         capture_output=True, text=True, check=False)
     if run.returncode != 0:
