@@ -40,9 +40,12 @@ files=("$@")
 [ $# -gt 0 ] || mapfile -t files < <(default_files)
 [ ${#files[@]} -gt 0 ] || { echo "tidy: no C file has changed since the last release"; exit 0; }
 headers="/($(linted '*.h' | paste -sd '|'))\$"
+# The analyzer gives up on a function after this many steps. The nightly run has its default, which takes far longer.
+steps=50000
+[ "${TOCSIN_NIGHTLY:-0}" != 1 ] || steps=225000
 # Huge pages, allocated in large pieces, make the analyzer a tenth faster.
 export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.trim_threshold=2147483648
 printf '%s\0' "${files[@]}" |
     xargs -0 -n 4 -P "$(nproc)" clang-tidy-22 -p "$database" --quiet --header-filter="$headers" \
-        --extra-arg=-Wno-missing-prototypes 2>/dev/null
+        --extra-arg={-Wno-missing-prototypes,-Xclang,-analyzer-config,-Xclang,max-nodes=$steps} 2>/dev/null
 echo "tidy: ${#files[@]} files are clean"
