@@ -106,11 +106,14 @@ class Configuration(Case):
 
 
 class HiddenUrls(Case):
+    def setUp(self):
+        super().setUp()
+        self.rules = self.world.write("rules.yml", RULES)  # Written again, it would be empty for a vmalert that is starting.
+
     def vmalert(self, *flags):
-        rules = self.world.write("rules.yml", RULES)
         self.address = f"127.0.0.1:{free_port()}"
         return Process(self.world, f"v{free_port()}", [
-            self.world.program("vmalert"), f"-rule={rules}", f"-httpListenAddr={self.address}", *flags], ours=True)
+            self.world.program("vmalert"), f"-rule={self.rules}", f"-httpListenAddr={self.address}", *flags], ours=True)
 
     def outputs(self, v):
         paths = ["/metrics", "/flags", "/api/v1/rules", "/api/v1/notifiers?check=true"]
