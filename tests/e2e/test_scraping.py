@@ -3,20 +3,14 @@
 
 import gzip
 import json
-import subprocess
-import sys
 import unittest
+
+from prometheus_client.openmetrics.parser import text_string_to_metric_families  # the reference parser, which is strict
 
 from harness import World, am_config, wait_for
 
 PROMETHEUS = ("application/openmetrics-text;version=1.0.0;q=0.5,application/openmetrics-text;version=0.0.1;q=0.4,"
               "text/plain;version=0.0.4;q=0.3,*/*;q=0.2")
-# The reference parser of OpenMetrics, which is strict.
-NAMES = """
-import sys
-from prometheus_client.openmetrics.parser import text_string_to_metric_families as parse
-print(*(sample.name for family in parse(sys.stdin.read()) for sample in family.samples))
-"""
 RULES = json.dumps({"groups": [{"name": "g", "interval": "1s", "rules": [{"alert": "A", "expr": "vector(1)"}]}, {
     "name": "long", "interval": "1000h", "rules": [{"alert": f"A{i}", "expr": "nothing"} for i in range(1000)]}]})
 
@@ -28,9 +22,10 @@ class Scraping(unittest.TestCase):
         reply = program.get("/metrics", headers={"Accept": PROMETHEUS, "Accept-Encoding": "gzip"})
         self.assertEqual((reply.headers.get_content_type(), reply.headers["Content-Encoding"]),
                          ("application/openmetrics-text", "gzip"))
-        names = subprocess.check_output([sys.executable, "-c", NAMES], input=gzip.decompress(reply.body))
+        families = text_string_to_metric_families(gzip.decompress(reply.body).decode())
+        names = {sample.name for family in families for sample in family.samples}
         before = {line.replace("{", " ").split()[0] for line in plain.text.splitlines() if not line.startswith("#")}
-        self.assertEqual(before - set(names.decode().split()), set())
+        self.assertEqual(before - names, set())
         return len(plain.body)
 
     def test_both_programs(self):
