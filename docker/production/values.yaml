@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The Helm chart in production. docs/guides/production.md gives the reasons, and creates the Secrets `gossip` and `receivers`.
+# The Helm chart in production. docs/guides/production.md has the commands that install it, and that create the Secrets `gossip` and `receivers`.
 # This file alone is for a new installation. It replaces your routes and rules, and pods without volumes need a step before it.
 # For a release that is running, follow "Steps with the chart" in docs/guides/kubernetes.md.
 image: {registry: registry.example.org/tocsin}
