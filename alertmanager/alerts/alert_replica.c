@@ -138,13 +138,15 @@ bool alert_replica_decode(const struct alert_replica_reader *reader, str record,
     a->age_ms = (uint32_t)MIN(age_ms, (uint64_t)ALERT_AGE_MS_MAX);
     time_ns changed_at = alert_changed_at(a, TIME_MIN);
     move_to_our_clock(a, &h, skew, reader->now);
-    *ret = (struct alert_replica){a,
-                                  h,
-                                  routes,
-                                  flags & FLAG_ONLY_COMPARED,
-                                  flags & FLAG_ROLLOUT,
-                                  r.number,
-                                  flags & FLAG_QUICK_HASH,
-                                  changed_at};
+    *ret = (struct alert_replica){
+        .alert = a,
+        .merge_state = h,
+        .routes = routes,
+        .is_only_compared = flags & FLAG_ONLY_COMPARED,
+        .is_rollout = flags & FLAG_ROLLOUT,
+        .recipients = r.number,
+        .has_quick_hash = flags & FLAG_QUICK_HASH,
+        .changed_at = changed_at,
+    };
     return true;
 }
