@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
+import yaml
 from harness import World
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -89,10 +90,33 @@ class Rules(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertTrue(done.stdout.endswith("Every alert also goes to: log\n"))
         for text in ('about alerts with severity="minor", team="db": A, B [reaches-nobody]',
-                     '{matchers: [severity="minor", team="db"], receiver: "null"}', "3 errors, 0 warnings."):
+                     """{matchers: ['severity="minor"', 'team="db"'], receiver: "null"}""", "3 errors, 0 warnings."):
             self.assertIn(text, done.stderr)
         self.assertEqual(self.command("--disable=reaches-nobody").returncode, 0)
         self.assertRegex(self.command("-o", "extended").stdout, r'\nC +r.yml +nobody +team="web" +\{\}/\{team="web"\}\n')
+
+    def test_a_pattern_in_the_expression_limits_a_labels_values(self):
+        rules = [rule("Other", 'up{team=~"web|api"}'), rule("Some", 'up{team=~"db|web"}')]
+        self.write([route("db", "team=db")], rules)
+        self.assertEqual(self.table(), {"Other": "nobody", "Some": "depending on team: db, nobody"})
+        self.write([route("chat", "team!=db")], rules)
+        self.assertEqual(self.table(), {"Other": "chat", "Some": "depending on team: chat, nobody"})
+
+    def test_a_route_that_drops_some_of_a_rules_alerts_does_not_excuse_the_others(self):
+        self.write([route("pager", "severity=page"), route("null", "env=dev"), route("null", "severity=info")],
+                   [rule("Lost", severity="critical"), rule("Info", severity="info")])
+        self.assertEqual(self.table("--series-label=env"), {"Lost": "nobody", "Info": "nobody (on purpose)"})
+        self.assertEqual(self.findings("--series-label=env"), [("reaches-nobody", "Lost")])
+
+    def test_the_proposed_route_can_be_pasted(self):
+        rules = [rule("Comma", team="web, it's api"), rule("Disk: full"), rule("Disk: full", "down")]
+        routes = [route("db", "team=db")]
+        self.write(routes, rules)
+        self.assertIn("these rules: Disk: full [reaches-nobody]", self.command().stderr)
+        for finding in json.loads(self.command("-o", "json").stdout)["findings"]:
+            routes.append(yaml.safe_load(finding["advice"].partition(": ")[2]))
+        self.write(routes, rules)
+        self.assertEqual(self.findings(), [])
 
     def test_the_overlay_adds_escalations(self):
         self.write([route("db", "team=db")], [rule("Page", team="db", severity="page"), rule("Info", team="db"),
@@ -126,6 +150,12 @@ class Rules(unittest.TestCase):
             rule("Matched", team="storages")])
         self.assertEqual(self.findings(), [("misspelt-label", *names.split())
                                            for names in ("Annotation", "Case", "DiskFull", "Name", "Value Value2")])
+
+    def test_short_words_that_differ_are_no_misspellings(self):
+        self.write([route("db", "team=db"), route("pager", "region=us-east"), route("chat")], [
+            rule("Db", team="db", region="us-east"), rule("Lb", team="lb"), rule("West", region="us-west"),
+            rule("Case", team="DB"), rule("Swap", region="us-esat"), rule("Separator", region="us_east")])
+        self.assertEqual(self.findings(), [("misspelt-label", name) for name in ("Case", "Separator", "Swap")])
 
     def test_an_unknown_alert_is_a_warning(self):
         self.write([route("db", "alertname=~Here|Gone"), route("db", "alertname=~Old.*"), route("db", "alertname!=Never")],

@@ -192,7 +192,7 @@ bool reach_analyse(const struct config *config, const struct rule_files *files,
     reach_index(&r, config);
     for (size_t i = 0; i < r.result.rules.count; i++) {
         analyse_rule(&r, &r.result.rules.items[i]);
-        arena_clear(&r.scratch);
+        reach_forget_alerts(&r);
         if (r.steps.left == 0 || r.spelling_steps.left == 0)
             return err_set(err, ERR_LIMIT,
                            "there are too many rules for these routes; pass fewer files at a time");

@@ -55,7 +55,8 @@ enum value_kind {
 struct reach_value {
     enum value_kind kind;
     str text;
-    bool is_assumed; // The series may have another value.
+    bool is_assumed;             // The series may have another value.
+    const struct regex *pattern; // If it is set, only the values that match it are possible.
 };
 
 struct reach_alert {            // one kind of alert that a rule can send
@@ -72,7 +73,8 @@ struct reach_alerts {
 struct reach {
     const struct reach_options *opt;
     struct arena *mem;
-    struct arena scratch; // cleared after each rule
+    struct arena scratch;         // cleared after each rule
+    VEC(struct regex *) patterns; // those of the current rule's values
     struct reach_result result;
     struct steps steps, spelling_steps;
     struct map names_by_text, findings_by_key;
@@ -99,6 +101,7 @@ struct reach_word *reach_find_word(const struct reach_name *n, str text); // or 
 
 struct reach_value reach_value_of(str written); // of a rule's label, which may be a template
 struct reach_alerts reach_alerts_of(struct reach *r, const struct reach_rule *rule); // in scratch
+void reach_forget_alerts(struct reach *r); // frees them, and clears the scratch
 
 // ---- reach_walk.c ------------------------------------------------------------------------------
 

@@ -15,9 +15,17 @@ struct reach_value reach_value_of(str written)
                                           : known(written);
 }
 
+static struct reach_value any_that_matches(struct reach *r, str pattern)
+{
+    struct regex *compiled = regex_new(pattern, REGEX_WHOLE, NULL);
+    vec_push(&r->patterns, compiled);
+    return (struct reach_value){.kind = VALUE_ANY, .pattern = compiled};
+}
+
 // The two assumptions at the end matter. If every label of a series could have any value, one route
 // for test hosts would make nearly every rule look as if it might notify a receiver.
-static struct reach_value series_value(const struct reach_name *name, const struct shape *shape)
+static struct reach_value series_value(struct reach *r, const struct reach_name *name,
+                                       const struct shape *shape)
 {
     struct label_fact fact = shape_get(shape, name->text);
     bool is_named = false;
@@ -26,13 +34,15 @@ static struct reach_value series_value(const struct reach_name *name, const stru
     bool has_pattern = fact.filter && fact.filter->is_regexp && !fact.filter->is_negative;
     if (fact.presence == LABEL_ABSENT)
         return known(S(""));
-    if (name->is_from_series || (is_named && (has_pattern || name->is_set_by_rule)))
+    if (has_pattern)
+        return any_that_matches(r, fact.filter->value);
+    if (name->is_from_series || (is_named && name->is_set_by_rule))
         return (struct reach_value){.kind = VALUE_ANY};
     return (struct reach_value){.kind = is_named ? VALUE_UNLISTED : VALUE_KNOWN,
                                 .is_assumed = true};
 }
 
-static struct reach_value value_of(const struct reach *r, const struct reach_rule *rule,
+static struct reach_value value_of(struct reach *r, const struct reach_rule *rule,
                                    const struct reach_name *name, const struct shape *shape)
 {
     if (str_eq(name->text, S("alertname")))
@@ -46,7 +56,7 @@ static struct reach_value value_of(const struct reach *r, const struct reach_rul
     str selected = shape_get(shape, name->text).value;
     if (selected.n)
         return known(selected);
-    return external ? known(*external) : series_value(name, shape);
+    return external ? known(*external) : series_value(r, name, shape);
 }
 
 struct reach_alerts reach_alerts_of(struct reach *r, const struct reach_rule *rule)
@@ -66,4 +76,12 @@ struct reach_alerts reach_alerts_of(struct reach *r, const struct reach_rule *ru
         alerts.items[i] = reach_walk(r, values);
     }
     return alerts;
+}
+
+void reach_forget_alerts(struct reach *r)
+{
+    for (size_t i = 0; i < r->patterns.count; i++)
+        regex_free(r->patterns.items[i]);
+    vec_done(&r->patterns);
+    arena_clear(&r->scratch);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The check `reaches-nobody`: a rule whose alerts are lost, and no route shows that intention.
 #include "alertmanager/amtool/reach/reach_internal.h"
+#include "base/text/encode.h"
 #include "base/text/unicode.h"
 
 #define SERIES_LABELS_MAX 5 // the most labels that a note proposes
@@ -8,10 +9,28 @@
 // Falling back to a parent or to a catch-all route is not on purpose.
 static bool drops_on_purpose(const struct route *route)
 {
-    return !route->primary && route->parent && route->matchers.count > 0 &&
-           route->written_count == 0 &&
+    return route->parent && route->matchers.count > 0 && route->written_count == 0 &&
            (route->receiver != route->parent->receiver ||
             config_key_node(route->node, "receiver") != route->node);
+}
+
+// A route that drops env="dev" says nothing about an alert whose `env` may also be "prod", unless
+// that alert is dropped on purpose too.
+static bool is_dropped_on_purpose(const struct reach_alert *alert)
+{
+    bool has_intended_end = false, has_other_end = false;
+    for (size_t i = 0; i < alert->ends.count; i++) {
+        const struct reach_end *end = &alert->ends.items[i];
+        if (end->is_copy || end->route->primary)
+            continue;
+        if (!drops_on_purpose(end->route))
+            has_other_end = true;
+        else if (end->is_certain)
+            return true;
+        else
+            has_intended_end = true;
+    }
+    return has_intended_end && !has_other_end;
 }
 
 // A source that tests only the severity is not enough: it would excuse every critical alert.
@@ -45,10 +64,8 @@ enum reach_outcome reach_outcome_of(struct reach *r, const struct reach_alert *a
     // An alert that ends only at copy routes is not lost, since a site may route all alerts so.
     if (may_notify(alert) || (!alert->last && r->result.copies.count > 0))
         return OUTCOME_NOTIFIED;
-    for (size_t i = 0; i < alert->ends.count; i++) {
-        if (drops_on_purpose(alert->ends.items[i].route))
-            return OUTCOME_DROPPED;
-    }
+    if (is_dropped_on_purpose(alert))
+        return OUTCOME_DROPPED;
     return is_inhibitor(r, alert) ? OUTCOME_INHIBITOR : OUTCOME_NOBODY;
 }
 
@@ -61,11 +78,11 @@ static bool tests_name(const struct reach_route *at, const struct reach_name *na
     return false;
 }
 
-// Returns the rule's labels that have decided where it ends, as a list of matchers.
-static str deciding_labels(struct reach *r, const struct reach_rule *rule,
-                           const struct reach_route *last)
+// Returns the rule's labels that have decided where it ends, each as a matcher.
+static struct str_list deciding_labels(struct reach *r, const struct reach_rule *rule,
+                                       const struct reach_route *last)
 {
-    struct buf text = {.mem = &r->scratch};
+    VEC(str) pairs = {0};
     for (size_t i = 0; i < rule->labels.count; i++) {
         struct yaml_str_pair label = rule->labels.items[i];
         const struct reach_name *name = reach_find_name(r, label.key);
@@ -76,10 +93,26 @@ static str deciding_labels(struct reach *r, const struct reach_rule *rule,
         for (size_t k = 0; !decides && k < last->route->written_count; k++)
             decides = tests_name(&last->children[k], name);
         if (decides)
-            buf_printf(&text, "%s%s", text.n ? ", " : "",
-                       reach_pair(&r->scratch, label.key, label.value).p);
+            vec_push_in(&pairs, &r->scratch, reach_pair(&r->scratch, label.key, label.value));
     }
-    return buf_str(&text);
+    return (struct str_list){pairs.items, pairs.count};
+}
+
+// The matchers are in YAML's single quotes, since a value may have a comma or a colon.
+static str advise_route(struct reach *r, struct str_list matchers, str receiver)
+{
+    static const struct substitutes IN_SINGLE_QUOTES = {{['\''] = "''"}};
+    struct buf advice = {.mem = r->mem};
+    buf_put(&advice, S("if that is intended, add a last child to that route: {matchers: ["));
+    for (size_t i = 0; i < matchers.count; i++) {
+        buf_put(&advice, i ? S(", '") : S("'"));
+        buf_put_substituted(&advice, matchers.items[i], &IN_SINGLE_QUOTES);
+        buf_put_c(&advice, '\'');
+    }
+    buf_put(&advice, S("], receiver: "));
+    buf_put_quoted(&advice, receiver);
+    buf_put_c(&advice, '}');
+    return buf_str(&advice);
 }
 
 static void note_series_labels(struct reach *r, struct reach_finding *f, struct reach_value *values)
@@ -106,7 +139,10 @@ static void note_series_labels(struct reach *r, struct reach_finding *f, struct 
 void reach_report_nobody(struct reach *r, const struct reach_rule *rule, struct reach_alert alert)
 {
     const struct reach_route *last = alert.last ? alert.last : &r->root.children[0];
-    str labels = deciding_labels(r, rule, last);
+    struct str_list pairs = deciding_labels(r, rule, last);
+    struct buf joined = {.mem = &r->scratch};
+    buf_put_joined(&joined, pairs.items, pairs.count, ", ");
+    str labels = buf_str(&joined);
     str key = arena_printf(&r->scratch, "%u %.*s", last->route->index, STR(labels));
     struct reach_finding *f = reach_report(r, REACH_NOBODY, key, rule);
     if (f->node)
@@ -119,12 +155,7 @@ void reach_report_nobody(struct reach *r, const struct reach_rule *rule, struct 
     route_report_put(&note, last->route);
     vec_push_in(&f->notes, r->mem, buf_str(&note));
     note_series_labels(r, f, alert.values);
-    str matchers = labels.n ? labels : reach_pair(&r->scratch, S("alertname"), rule->conf->name);
-    struct buf advice = {.mem = r->mem};
-    buf_printf(&advice,
-               "if that is intended, add a last child to that route: {matchers: [%.*s], receiver: ",
-               STR(matchers));
-    buf_put_quoted(&advice, last->route->receiver->name);
-    buf_put_c(&advice, '}');
-    f->advice = buf_str(&advice);
+    str name = reach_pair(&r->scratch, S("alertname"), rule->conf->name);
+    f->advice = advise_route(r, pairs.count ? pairs : (struct str_list){&name, 1},
+                             last->route->receiver->name);
 }

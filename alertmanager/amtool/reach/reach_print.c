@@ -4,7 +4,7 @@
 #include "base/core/controls.h"
 #include "notify/json_members.h"
 
-#define RULES_SHOWN_MAX 5 // in the text of a finding
+#define NAMES_SHOWN_MAX 5 // in the text of a finding
 
 static void put_text(struct buf *out, const char *before, str text)
 {
@@ -97,14 +97,27 @@ void reach_put_copies(struct buf *out, const struct reach_result *r)
 
 // ---- findings ----------------------------------------------------------------------------------
 
+// The rules are sorted by name, and several may have the same one.
+static void put_names(struct buf *out, const struct reach_finding *f)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < f->rules.count; i++) {
+        str name = f->rules.items[i]->conf->name;
+        if (i > 0 && str_eq(name, f->rules.items[i - 1]->conf->name))
+            continue;
+        if (count < NAMES_SHOWN_MAX)
+            buf_printf(out, "%s%.*s", count ? ", " : ": ", STR(name));
+        count++;
+    }
+    if (count > NAMES_SHOWN_MAX)
+        buf_printf(out, " and %zu more", count - NAMES_SHOWN_MAX);
+}
+
 void reach_put_finding(struct buf *out, const struct reach_finding *f, bool has_colours)
 {
     defer(buf_done) struct buf message = {0};
     buf_put(&message, f->message);
-    for (size_t i = 0; i < MIN(f->rules.count, (size_t)RULES_SHOWN_MAX); i++)
-        buf_printf(&message, "%s%.*s", i ? ", " : ": ", STR(f->rules.items[i]->conf->name));
-    if (f->rules.count > RULES_SHOWN_MAX)
-        buf_printf(&message, " and %zu more", f->rules.count - RULES_SHOWN_MAX);
+    put_names(&message, f);
     const struct reach_rule *first = f->rules.count ? f->rules.items[0] : NULL;
     str file = first ? first->group->file : f->node->source->path;
     struct diagnostic d = {.file = file.n ? file : S("<server>"),

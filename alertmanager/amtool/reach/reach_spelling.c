@@ -4,7 +4,8 @@
 #include "base/core/hash.h"
 #include "base/text/typo_distance.h"
 
-#define TWO_TYPOS_BYTES_MIN 6 // Shorter texts are near each other only with one typo.
+#define BYTES_PER_TYPO 3
+#define TYPOS_MAX      2
 
 struct subject {
     struct reach *r;
@@ -13,10 +14,22 @@ struct subject {
     bool is_reported;
 };
 
+// Returns the length of the shorter text, without the words with which both begin and end.
+static size_t differing_bytes(str a, str b)
+{
+    size_t shorter = MIN(a.n, b.n), first = 0, last = 0;
+    for (size_t i = 0; i < shorter && a.p[i] == b.p[i]; i++)
+        first = char_is_alnum(a.p[i]) ? first : i + 1;
+    for (size_t i = 1; i <= shorter - first && a.p[a.n - i] == b.p[b.n - i]; i++)
+        last = char_is_alnum(a.p[a.n - i]) ? last : i;
+    return shorter - first - last;
+}
+
+// Short words are often only a letter or two apart, as are db and lb, or us-east and us-west.
 static bool is_near(struct reach *r, str a, str b)
 {
-    return steps_take(&r->spelling_steps, 1) &&
-           typo_distance(a, b, MIN(a.n, b.n) >= TWO_TYPOS_BYTES_MIN ? 2 : 1) != TYPO_TOO_FAR;
+    size_t typos = MIN(differing_bytes(a, b) / BYTES_PER_TYPO, (size_t)TYPOS_MAX);
+    return steps_take(&r->spelling_steps, 1) && typo_distance(a, b, typos) != TYPO_TOO_FAR;
 }
 
 // Returns a hash of the alert's routes, and of the sides of inhibition rules that it matches.

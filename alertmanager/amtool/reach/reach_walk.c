@@ -6,12 +6,21 @@
 
 #define END_STEPS 100 // An end is kept in memory, so it costs more than a matcher.
 
+static bool may_be_listed(const struct term *t, const struct reach_value *value)
+{
+    for (size_t i = 0; i < t->values.count; i++) {
+        if (!value->pattern || regex_matches(value->pattern, t->values.items[i]))
+            return true;
+    }
+    return false;
+}
+
 static enum verdict test_term(const struct term *t, const struct reach_value *value)
 {
     bool matches = t->kind == TERM_NONE_OF;
     if (value->kind == VALUE_KNOWN)
         matches = matcher_matches_value(t->matcher, value->text);
-    else if (value->kind == VALUE_ANY && (t->kind == TERM_PATTERN || t->values.count > 0))
+    else if (value->kind == VALUE_ANY && (t->kind == TERM_PATTERN || may_be_listed(t, value)))
         return VERDICT_MAYBE;
     else if (t->kind == TERM_PATTERN)
         matches = t->matcher->op == MATCH_NRE;
