@@ -110,6 +110,8 @@ struct history_filter {
 
 // Returns whether the filter asks for certain alerts or receivers, which may be a heartbeat's.
 bool history_filter_selects_by_name(const struct history_filter *f);
+// Returns whether the filter leaves out the events that have no receiver.
+bool history_filter_needs_receiver(const struct history_filter *f);
 
 // Visits the matching events, newest first, in slices between which the database may change.
 struct history_scan {

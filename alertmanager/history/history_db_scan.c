@@ -442,6 +442,11 @@ bool history_filter_selects_by_name(const struct history_filter *f)
     return f->receiver.n > 0 || f->has_fingerprint;
 }
 
+bool history_filter_needs_receiver(const struct history_filter *f)
+{
+    return f->receiver.n > 0 || !receiver_matches(&f->matchers, S(""));
+}
+
 void history_scan_done(struct history_scan *scan)
 {
     matchers_done(&scan->filter.matchers);

@@ -85,6 +85,7 @@ static const struct field FIELDS[] = {
     [30] = FIELD(AS_COUNT, changed_count, NULL),
     [31] = FIELD(AS_TEXT, role, "role"),
     [32] = FIELD(AS_TIME, newest_start, NULL),
+    [33] = FIELD(AS_HASH, route, NULL),
 };
 
 #define each_field(f)                                                                              \

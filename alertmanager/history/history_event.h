@@ -57,6 +57,7 @@ struct history_event {
     // matchers.
     str labels;
     uint64_t signature; // history_signature of a notification's alerts
+    uint64_t route;     // a hash of the ID of a notification's route; 0: unknown
 
     str outcome; // the result of an episode, attempt, silence or acknowledgement
     str cause;   // the reason for a muting, a gap or a notification
@@ -106,8 +107,8 @@ void history_event_encode(const struct history_event *e, struct buf *out);
 // Sets the members that the record has; texts point into the record. Returns false if it is
 // malformed.
 bool history_event_decode(str record, struct history_event *e);
-// Writes all members but subject, other_time, signature, members, changed_count and newest_start
-// into an open JSON object.
+// Writes all members but subject, other_time, signature, route, members, changed_count and
+// newest_start into an open JSON object.
 void history_event_put_json(struct json_writer *w, const struct history_event *e);
 
 // ---- label sets: names and values, each with its length in front -------------------------------

@@ -20,7 +20,7 @@ static uint64_t whole_seconds(double ns)
 static struct figures figures_of(const struct history_summary *s, const struct history_name *n)
 {
     // The start and the end of an alert have no receiver, so a filter for one leaves them out.
-    const bool has_episodes = s->scan->filter.receiver.n == 0;
+    const bool has_episodes = !history_filter_needs_receiver(&s->scan->filter);
     const size_t acks = n->ack_delays.count;
     const dur_ns *delays = n->ack_delays.items;
     double median = 0, mean = 0, max = 0;

@@ -161,7 +161,7 @@ static struct page *add_to_page(struct history_summary *s, struct history_db *db
 {
     bool is_repeat = str_eq(e->cause, notify_reason_str(NOTIFY_REPEAT));
     uint64_t key = hash_seeded(s->seed + is_repeat, e->receiver);
-    key = hash_seeded(hash_seeded(key, e->group_labels), e->role);
+    key = hash_mix(hash_seeded(key, e->group_labels), e->route);
     uint64_t integration = hash_seeded(s->seed, e->integration);
 
     close_pages_after(s, e->time);

@@ -347,6 +347,7 @@ void am_history_attempt(struct am *am, const struct attempt_report *report)
         .time = env_now(am->env),
         .labels = shared_labels(report->alerts, mem),
         .cause = notify_reason_str(report->reason),
+        .route = xxh64(report->group->route_id),
         .role = role_of(report->group),
         .id = report->key,
         .peer = am->history->peer,

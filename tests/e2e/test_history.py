@@ -86,8 +86,20 @@ class History(OnCall):
         summary = self.history(am, "/summary")
         self.assertEqual(totals(summary["receivers"]), [("team", 1, 1, 1)])
         self.assertEqual([(a["name"], a["episodes"]) for a in summary["alerts"]], [("Down", 1)])
-        of_team, = self.history(am, "/summary", receiver="team")["alerts"]
-        self.assertEqual((of_team["pages"], of_team.get("episodes")), (1, None))
+        for query in {"receiver": "team"}, {"filter": "receiver=team"}:
+            of_team, = self.history(am, "/summary", **query)["alerts"]
+            self.assertEqual((of_team["pages"], of_team.get("episodes")), (1, None))
+
+    def test_two_routes_with_one_receiver_have_a_page_each(self):
+        am = self.single(f"""
+            route: {{receiver: team, group_wait: 1s, routes: [matchers: [host=h1], matchers: [host=h2]]}}
+            receivers: [{{name: team, webhook_configs: [url: '{self.sink.url("first")}', url: '{self.sink.url("late")}']}}]""")
+        self.sink.answers["/hook/late"] = 503
+        self.fire(am, "h1", "h2")
+        self.expect_kinds([am], ["delivered"] * 2, kind="delivered")
+        self.sink.answers.clear()
+        self.expect_kinds([am], ["delivered"] * 4, kind="delivered")
+        self.assertEqual([row["pages"] for row in self.history(am, "/summary")["receivers"]], [2])
 
     def one_group(self, repeat):
         return self.single(f"""
