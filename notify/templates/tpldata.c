@@ -380,8 +380,16 @@ static const struct tpl_type ALERT = {
     FIELDS(ALERT_FIELDS),   METHODS(ALERT_METHODS),
 };
 
+static void mark_printed(const struct tpldata *d, size_t index)
+{
+    bool *is_printed = &d->unlisted->is_printed[index - d->alert_count];
+    d->unlisted->printed_count += !*is_printed;
+    *is_printed = true;
+}
+
 // Firing and Resolved return a plain list without methods, which holds pointers into the full list.
 struct alert_refs {
+    const struct tpldata *data;
     size_t listed_count;
     const struct tpldata_alert *items[];
 };
@@ -396,9 +404,20 @@ static size_t alert_refs_listed(const struct tpl_value *v)
     return ((const struct alert_refs *)v->obj)->listed_count;
 }
 
-static const struct tpl_type ALERT_LIST = {NAME("[]template.Alert"), .kind = TPL_KIND_LIST,
-                                           .elem = &ALERT, .at = alert_ref_at,
-                                           .listed_count = alert_refs_listed};
+static void on_alert_ref_printed(const struct tpl_value *v, size_t i)
+{
+    const struct alert_refs *refs = v->obj;
+    mark_printed(refs->data, (size_t)(refs->items[i] - refs->data->alerts));
+}
+
+static const struct tpl_type ALERT_LIST = {
+    NAME("[]template.Alert"),
+    .kind = TPL_KIND_LIST,
+    .elem = &ALERT,
+    .at = alert_ref_at,
+    .listed_count = alert_refs_listed,
+    .on_printed = on_alert_ref_printed,
+};
 
 // The object of an Alerts value is the tpldata.
 static void alerts_at(const struct tpl_value *v, size_t i, struct tpl_value *ret)
@@ -411,6 +430,11 @@ static size_t alerts_listed(const struct tpl_value *v)
     return ((const struct tpldata *)v->obj)->alert_count;
 }
 
+static void on_alert_printed(const struct tpl_value *v, size_t i)
+{
+    mark_printed(v->obj, i);
+}
+
 // The list is empty if none of its alerts is listed, so that a heading such as "Resolved:" does not
 // stand directly above "… and 250 more alerts".
 static struct tpl_value alerts_with(const struct tpl_call *call, str status)
@@ -420,6 +444,7 @@ static struct tpl_value alerts_with(const struct tpl_call *call, str status)
     struct alert_refs *kept =
         arena_alloc(call->mem, sizeof(*kept) + self->count * sizeof(const struct tpldata_alert *));
     size_t n = 0;
+    kept->data = d;
     for (size_t i = self->first; i < self->first + self->count; i++) {
         if (!str_eq(d->alerts[i].status, status))
             continue;
@@ -447,15 +472,22 @@ static const struct tpl_func ALERTS_METHODS[] = {
 };
 
 static const struct tpl_type ALERTS = {
-    NAME("template.Alerts"), .kind = TPL_KIND_LIST,         .is_named = true,        .elem = &ALERT,
-    .at = alerts_at,         .listed_count = alerts_listed, METHODS(ALERTS_METHODS),
+    NAME("template.Alerts"),
+    .kind = TPL_KIND_LIST,
+    .is_named = true,
+    .elem = &ALERT,
+    .at = alerts_at,
+    .listed_count = alerts_listed,
+    .on_printed = on_alert_printed,
+    METHODS(ALERTS_METHODS),
 };
 
 // ---- Data -------------------------------------------------------------------------------------
 
 GETTER(tpldata, data_receiver, tpl_str(x->receiver))
 GETTER(tpldata, data_status, tpl_str(x->status))
-GETTER(tpldata, data_alerts, tpl_list(&ALERTS, x, x->alert_count + x->unlisted_count))
+GETTER(tpldata, data_alerts,
+       tpl_list(&ALERTS, x, x->alert_count + (x->unlisted ? x->unlisted->count : 0)))
 GETTER(tpldata, data_reason, tpl_str(x->notification_reason))
 GETTER(tpldata, data_group_labels, tplkv_value(&x->group_labels))
 GETTER(tpldata, data_common_labels, tplkv_value(&x->common_labels))

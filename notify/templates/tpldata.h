@@ -32,14 +32,19 @@ struct tpldata_alert {
     bool is_over; // it is notified as firing after it has resolved; likewise
 };
 
+// The further alerts in tpldata.alerts, for which a text has no room (fit.h). A template counts
+// them with `len`, but only a `range` that filters gets as far as them.
+struct tpldata_unlisted {
+    size_t count, printed_count;
+    bool *is_printed; // one for each
+};
+
 struct tpldata {
     str receiver; // escaped by tpldata_quote_receiver
     str status;   // "firing", "resolved"
     const struct tpldata_alert *alerts;
     size_t alert_count;
-    // The number of further alerts in `alerts`, for which a text has no room (fit.h). A template
-    // counts them with `len`, but `range` skips them.
-    size_t unlisted_count;
+    struct tpldata_unlisted *unlisted; // NULL: there are none
     // For a shortened notification (enum notify_rest): the number of alerts that texts must count
     // besides, and the data of all alerts, which may be NULL.
     size_t rest_count;

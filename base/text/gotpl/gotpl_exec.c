@@ -245,12 +245,29 @@ static enum walk walk_iteration(struct tpl_exec *e, const struct node *n, size_t
     return result == WALK_CONTINUE ? WALK_ON : result;
 }
 
+// Returns whether element i of a list with unlisted elements has printed more than white space,
+// from `start` on. The white space of an unlisted element is removed, since there may be thousands.
+static bool keep_output(struct tpl_exec *e, const struct tpl_value *list, size_t i, size_t start)
+{
+    bool has_printed = str_trim(str_skip(buf_str(e->out), start)).n > 0;
+    if (i < tpl_listed_count(list))
+        return has_printed;
+    if (has_printed)
+        list->type->on_printed(list, list->first + i);
+    else
+        e->out->n = start;
+    return has_printed;
+}
+
 static enum walk walk_each(struct tpl_exec *e, const struct node *n, const struct tpl_value *over,
                            uint64_t count)
 {
     size_t scope = e->var_count;
     enum tpl_kind kind = tpl_kind_of(over);
-    for (uint64_t i = 0; i < count; i++) {
+    uint64_t room = kind == TPL_KIND_LIST ? tpl_listed_count(over) : count;
+    bool has_unlisted = room < count;
+    for (uint64_t i = 0; i < count && room > 0; i++) {
+        size_t start = e->out->n;
         struct tpl_pair pair = {tpl_int((int64_t)i), *over};
         bool has_key = true;
         if (!exec_step(e)) // count a step even if the body is empty
@@ -264,6 +281,8 @@ static enum walk walk_each(struct tpl_exec *e, const struct node *n, const struc
             has_key = false;
         }
         enum walk result = walk_iteration(e, n, scope, has_key ? &pair.key : NULL, &pair.value);
+        if (has_unlisted && keep_output(e, over, i, start))
+            room--;
         if (result == WALK_BREAK)
             break;
         if (result != WALK_ON)
@@ -289,7 +308,7 @@ static bool range_count(struct tpl_exec *e, const struct node *n, const struct t
         return exec_fail(e, ERR_INVALID, "can't use %.*s to iterate over more than one variable",
                          STR(shown_value(e, over)));
     if (kind == TPL_KIND_LIST || kind == TPL_KIND_MAP)
-        *ret = tpl_listed_count(over);
+        *ret = over->count;
     else if (kind == TPL_KIND_INT)
         *ret = over->i > 0 ? (uint64_t)over->i : 0;
     else if (kind == TPL_KIND_UINT)

@@ -196,6 +196,52 @@ static void a_shortened_text_counts_all_alerts(void **state)
     }
 }
 
+static size_t count_occurrences(str text, str part)
+{
+    size_t count = 0;
+    for (; text.n > 0; text = str_skip(text, 1))
+        count += str_starts(text, part);
+    return count;
+}
+
+// The template first picks one of the last alerts, or counts, and then lists the others.
+static void a_range_that_filters_sees_the_alerts_without_room(UNUSED void **state)
+{
+#define OTHERS "{{ range .Alerts }}{{ .Labels.alertname }} is down. {{ end }}"
+    static const struct {
+        const char *message, *start;
+    } ROWS[] = {
+        {"{{ range .Alerts }}{{ if eq .Labels.alertname \"n598\" }}n598 is down! {{ end }}"
+         "{{ end }}" OTHERS,
+         "n598 is down! n0 is down."},
+        {"{{ range .Alerts.Firing }}{{ if eq .Labels.alertname \"n598\" }}n598 is down!{{ end }}"
+         "          {{ end }}" OTHERS,
+         ""},
+        {"{{ $all := list }}{{ range .Alerts }}{{ $all = append $all 1 }}{{ end }}"
+         "{{ len $all }} alerts: " OTHERS,
+         "600 alerts: n0 is down."},
+    };
+#undef OTHERS
+    for (size_t i = 0; i < ARRAY_LEN(ROWS); i++) {
+        struct attempt_rig r;
+        struct telegram_conf conf = telegram();
+        conf.parse_mode = S("Markdown");
+        conf.message = str_c(ROWS[i].message);
+        attempt_rig_init(&r, &TELEGRAM_OPS, &conf);
+        attempt_rig_crowd(&r, 600);
+        attempt_rig_start(&r);
+        str text = telegrams_text(&r);
+        defer(buf_done) struct buf end = {0};
+        buf_printf(&end, " and %zu more alerts", 600 - count_occurrences(text, S(" is down")));
+        assert_true(str_starts(text, str_c(ROWS[i].start)));
+        assert_int_equal(str_contains(text, S("n598")), strstr(ROWS[i].message, "n598") != NULL);
+        assert_in_range(utf8_count(text), 3500, 4096);
+        assert_true(str_ends(text, buf_str(&end)));
+        attempt_rig_cancel(&r);
+        attempt_rig_done(&r);
+    }
+}
+
 static void telegram_says_what_would_help(void **state)
 {
     (void)state;
@@ -534,6 +580,7 @@ int test_messengers(void)
         cmocka_unit_test(telegrams_templates),
         cmocka_unit_test(telegram_counts_what_is_seen),
         cmocka_unit_test(a_shortened_text_counts_all_alerts),
+        cmocka_unit_test(a_range_that_filters_sees_the_alerts_without_room),
         cmocka_unit_test(telegram_says_what_would_help),
         cmocka_unit_test(wechat_keeps_its_token),
         cmocka_unit_test(wechat_gets_another_token_for_a_withdrawn_one),
