@@ -70,12 +70,23 @@ static bool next_piece(str *html, struct piece *ret)
 
 // ---- counting, cutting and stripping ------------------------------------------------------------
 
+// Takes the text up to the next tag or entity off *html.
+static str take_plain_text(str *html)
+{
+    str text = str_slice(*html, 0, 0);
+    while (text.n < html->n && html->p[text.n] != '<' && html->p[text.n] != '&')
+        text.n++;
+    *html = str_skip(*html, text.n);
+    return text;
+}
+
 size_t telegram_html_count(str html)
 {
     size_t count = 0;
-    struct piece p;
-    while (next_piece(&html, &p))
-        count += p.kind == PIECE_CHARACTER;
+    for (struct piece p; html.n > 0;) {
+        count += utf8_count(take_plain_text(&html));
+        count += next_piece(&html, &p) && p.kind == PIECE_CHARACTER;
+    }
     return count;
 }
 
