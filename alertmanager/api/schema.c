@@ -54,7 +54,7 @@ static bool check_strings(const json *container, struct err *err)
 {
     json_each (item, container) {
         if (!expect(json_is_string, "a string", item, err))
-            return false;
+            return json_is_object(container) && err_wrap(err, "%.*s", STR(json_key(item)));
     }
     return true;
 }

@@ -74,7 +74,7 @@ static void wrong_types_are_found(void **state)
     } ROWS[] = {
         {MODEL_ALERT, "[]", "expected an object"},
         {MODEL_ALERT, "{\"fingerprint\":1}", "fingerprint: expected a string"},
-        {MODEL_ALERT, "{\"labels\":{\"a\":true}}", "labels: expected a string"},
+        {MODEL_ALERT, "{\"labels\":{\"a\":true}}", "labels: a: expected a string"},
         {MODEL_ALERT, "{\"labels\":[]}", "labels: expected an object"},
         {MODEL_ALERT, "{\"status\":{\"mutedBy\":\"x\"}}", "status: mutedBy: expected a list"},
         {MODEL_ALERT, "{\"status\":\"x\"}", "status: expected an object"},

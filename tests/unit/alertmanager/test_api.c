@@ -192,10 +192,10 @@ static void bad_bodies(void **state)
         {"[}", 400, BODY_ERROR("invalid character '}' at byte 1")},
         {"nope", 400, BODY_ERROR("invalid character 'n' at byte 0")},
         {"{}", 400, BODY_ERROR("expected a list")},
-        {"[{\"labels\":{\"a\":5}}]", 400, BODY_ERROR("labels: expected a string")},
+        {"[{\"labels\":{\"a\":5}}]", 400, BODY_ERROR("labels: a: expected a string")},
         {"[{\"labels\":[]}]", 400, BODY_ERROR("labels: expected an object")},
         {"[{\"labels\":{\"a\":\"b\"},\"annotations\":{\"a\":5}}]", 400,
-         BODY_ERROR("annotations: expected a string")},
+         BODY_ERROR("annotations: a: expected a string")},
         {"[{\"labels\":{\"a\":\"b\"},\"startsAt\":\"x\"}]", 400,
          BODY_ERROR(
              "startsAt: parsing time \\\"x\\\" as \\\"2006-01-02\\\": cannot parse \\\"x\\\" as "
