@@ -117,13 +117,18 @@ static bool phrase(struct parser *p, str *ret)
 
 // ---- addresses ----------------------------------------------------------------------------------
 
+static bool is_address_literal(str text)
+{
+    str_take_prefix(&text, S("IPv6:")); // RFC 5321 §4.1.3
+    return addr_parse_ip(text, &(struct addr){0});
+}
+
 static bool domain(struct parser *p, str *ret)
 {
-    struct addr ip;
     consume_while(p, is_blank);
     *ret = p->rest;
     bool ok = consume(p, '[')
-                  ? addr_parse_ip(consume_while(p, is_literal_char), &ip) && consume(p, ']')
+                  ? is_address_literal(consume_while(p, is_literal_char)) && consume(p, ']')
                   : is_dot_atom(consume_while(p, is_atom_char));
     ret->n -= p->rest.n;
     return ok;

@@ -34,6 +34,7 @@ static void lists_are_read(void **state)
         {"a@b (x \\) y)", "x ) y<a@b>"},
         {"\"\uFFFD\" <\uFFFD@b>", "\uFFFD<\uFFFD@b>"},
         {"\xc3\xbc@\xc3\xa9.example", "<\xc3\xbc@\xc3\xa9.example>"},
+        {"a@[IPv6:::1]", "<a@[IPv6:::1]>"},
         {"a@[127.0.0.1], b@[fd00::1]", "<a@[127.0.0.1]>, <b@[fd00::1]>"},
     };
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
