@@ -263,6 +263,12 @@ static bool find_at_position(struct writer *w, struct history_event *e, struct h
     return false;
 }
 
+// An alert has one acknowledgement at a time, so a duplicate is not older than the one before.
+static bool is_former_ack(const struct history_event *stored, const struct history_event *e)
+{
+    return e->kind == HISTORY_ACK && stored->time < e->time && !str_eq(stored->id, e->id);
+}
+
 static bool find_at_other_time(struct writer *w, const struct history_event *e,
                                struct history_event *ret)
 {
@@ -270,7 +276,7 @@ static bool find_at_other_time(struct writer *w, const struct history_event *e,
         return false;
     sqlite3_stmt *s = select_earlier(w, e, TIME_MAX);
     bool is_found = false;
-    while (!is_found && next_stored(w, s, ret))
+    while (!is_found && next_stored(w, s, ret) && !is_former_ack(ret, e))
         is_found = is_duplicate(e, ret);
     sqlite3_reset(s);
     return is_found;
