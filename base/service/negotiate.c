@@ -5,7 +5,8 @@
 #include "base/text/codec/gzip.h"
 #include "base/text/web/assets.h"
 
-#define PIECE_BYTES ((size_t)64 << 10) // input bytes per compression step
+#define PIECE_BYTES     ((size_t)64 << 10)  // input bytes per compression step
+#define WHOLE_BYTES_MAX ((size_t)512 << 10) // A larger body would hold up the event loop.
 
 struct compression {
     struct gzip *gzip;
@@ -52,7 +53,7 @@ void negotiate_gzip(const struct http_exchange *x, struct http_reply *reply)
     headers[reply->header_count++] = (struct http_header){S("Content-Encoding"), S("gzip")};
     headers[reply->header_count++] = (struct http_header){S("Vary"), S("Accept-Encoding")};
     reply->headers = headers;
-    if (!reply->next && reply->body.n <= PIECE_BYTES) {
+    if (!reply->next && reply->body.n <= WHOLE_BYTES_MAX) {
         struct buf body = {.mem = x->mem};
         buf_put_gzip(&body, reply->body);
         reply->body = buf_str(&body);

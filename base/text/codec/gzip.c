@@ -2,12 +2,14 @@
 #include "base/text/codec/gzip.h"
 
 #define ZLIB_CONST
+#include <libdeflate.h>
 #include <zlib.h>
 
 #include "base/core/alloc.h"
 
 #define WITH_GZIP_HEADER 16 // added to windowBits to select the gzip format
-#define MEMORY_LEVEL     8  // zlib's default
+#define FASTEST_LEVEL    1
+#define MEMORY_LEVEL     8 // zlib's default
 
 struct gzip {
     z_stream z;
@@ -15,9 +17,14 @@ struct gzip {
 
 void buf_put_gzip(struct buf *b, str data)
 {
-    struct gzip *g = gzip_new();
-    gzip_put(g, data, true, b);
-    gzip_free(g);
+    struct libdeflate_compressor *c = libdeflate_alloc_compressor(FASTEST_LEVEL);
+    if (!c)
+        panic("out of memory: gzip");
+    size_t room = libdeflate_gzip_compress_bound(c, data.n);
+    char *packed = mem_alloc(room);
+    buf_put(b, str_from(packed, libdeflate_gzip_compress(c, data.p, data.n, packed, room)));
+    mem_free(packed);
+    libdeflate_free_compressor(c);
 }
 
 bool buf_put_gunzipped(struct buf *b, str data, size_t bytes_max)
@@ -41,7 +48,7 @@ bool buf_put_gunzipped(struct buf *b, str data, size_t bytes_max)
 struct gzip *gzip_new(void)
 {
     struct gzip *g = mem_new(struct gzip);
-    if (deflateInit2(&g->z, Z_BEST_SPEED, Z_DEFLATED, MAX_WBITS + WITH_GZIP_HEADER, MEMORY_LEVEL,
+    if (deflateInit2(&g->z, FASTEST_LEVEL, Z_DEFLATED, MAX_WBITS + WITH_GZIP_HEADER, MEMORY_LEVEL,
                      Z_DEFAULT_STRATEGY) != Z_OK)
         panic("out of memory: gzip");
     return g;

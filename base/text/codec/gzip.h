@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// gzip.h: gzip (RFC 1952) using zlib. It uses the fastest level, because the data is sent only
-// once.
+// gzip.h: gzip (RFC 1952) at the fastest level, because the data is sent only once. libdeflate
+// compresses whole texts. It has no streams, so those go to the slower zlib.
 #pragma once
 #include "base/core/buf.h"
 
