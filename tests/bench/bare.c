@@ -27,7 +27,6 @@ int main(int argc, char **argv)
     long count = argc == 3 ? strtol(argv[2], NULL, 10) : 0;
     if (count <= 0)
         die("usage: bench_bare <URL> <count>");
-    setenv("OPENSSL_CONF", "/dev/null", 1); // as for the measured programs
     CURL *easy = curl_easy_init();
     curl_easy_setopt(easy, CURLOPT_URL, argv[1]);
     curl_easy_setopt(easy, CURLOPT_PROXY, "");

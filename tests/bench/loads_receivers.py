@@ -27,8 +27,7 @@ def start(t: Trial, receiver: Receiver, kind: str = "webhook") -> Alertmanager:
 
 def start_with(t: Trial, name: str, config: dict) -> Alertmanager:
     am = alertmanager(t, json.dumps(config, indent=1), name)
-    # Go ignores the machine's openssl.cnf, so OpenSSL gets its defaults too, and both use the same key exchange.
-    am.argv = ["env", "OPENSSL_CONF=/dev/null", f"SSL_CERT_FILE={os.path.join(t.world.folder, 'bundle.crt')}", *am.argv]
+    am.argv = ["env", f"SSL_CERT_FILE={os.path.join(t.world.folder, 'bundle.crt')}", *am.argv]
     return am.start()
 
 
