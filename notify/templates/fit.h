@@ -3,9 +3,11 @@
 //
 // A text that is too long is rendered again with fewer alerts, and ends with the number that were
 // left out. Alerts that are not new to the destination are left out first. Markup and alerts thus
-// stay intact, and `len .Alerts` still counts all of them. So does a `range` that prints nothing,
-// and one that prints only the critical alerts finds those too. The text itself is cut only if a
-// single alert is too long. Without such a range, the cost follows the limit and not the group.
+// stay intact, and `len .Alerts` still counts all of them. The text itself is cut only if a single
+// alert is too long. The cost follows the limit, and not the size of the group.
+//
+// The exception is a `range` that only counts, or that prints only some alerts, such as the
+// critical ones. It also visits the alerts that were left out, so that its result is right.
 #pragma once
 #include "notify/templates/texts.h"
 

@@ -14,8 +14,9 @@ static bool drops_on_purpose(const struct route *route)
             config_key_node(route->node, "receiver") != route->node);
 }
 
-// A route that drops env="dev" says nothing about an alert whose `env` may also be "prod", unless
-// that alert is dropped on purpose too.
+// Suppose that a route drops env="dev", and that a rule's `env` is not known. The rule's alerts
+// with env="prod" may still be lost. So the alert must certainly end at a route that drops it on
+// purpose, or every route at which it may end must do so.
 static bool is_dropped_on_purpose(const struct reach_alert *alert)
 {
     bool has_intended_end = false, has_other_end = false;

@@ -112,9 +112,10 @@ struct tpl_type {
     void (*at)(const struct tpl_value *v, size_t i, struct tpl_value *ret);
     // Lists: returns how many elements of v->obj are listed by `range`, printing and JSON. The
     // others are still there for `len`, `index` and `slice`. If NULL, all are listed.
-    // A `range` that prints nothing for some elements goes on until it has printed that many.
+    // If 50 are listed, `range` stops once it has printed 50 elements. A `range` that prints
+    // nothing for some elements therefore also visits unlisted ones.
     size_t (*listed_count)(const struct tpl_value *v);
-    // Such lists: `range` has printed element i, although it is not among the listed ones.
+    // Lists with listed_count: is called when `range` has printed the unlisted element i.
     void (*on_printed)(const struct tpl_value *v, size_t i);
     // Maps: gets pair i in key order. If NULL, obj is a sorted tpl_pair array.
     void (*pair_at)(const struct tpl_value *v, size_t i, struct tpl_pair *ret);

@@ -245,8 +245,9 @@ static enum walk walk_iteration(struct tpl_exec *e, const struct node *n, size_t
     return result == WALK_CONTINUE ? WALK_ON : result;
 }
 
-// Returns whether element i of a list with unlisted elements has printed more than white space,
-// from `start` on. The white space of an unlisted element is removed, since there may be thousands.
+// Returns whether the output for element i, which begins at `start`, is more than white space. For
+// an unlisted element it then calls on_printed. It removes an unlisted element's mere white space,
+// because the blank lines of thousands of elements would fill the message.
 static bool keep_output(struct tpl_exec *e, const struct tpl_value *list, size_t i, size_t start)
 {
     bool has_printed = str_trim(str_skip(buf_str(e->out), start)).n > 0;
