@@ -36,18 +36,14 @@
 
 // Alerts wait this long after the previous request has started, unless NOTIFIER_PLENTY are waiting.
 // The wait collects the alerts of a group's rules, which are evaluated in quick succession, into
-// one request. A request's overhead costs both sides more than ten alerts do.
-#define NOTIFIER_REQUEST_GAP DUR_MS(5)
-#define NOTIFIER_PLENTY      64
-// These replace NOTIFIER_REQUEST_GAP and NOTIFIER_PLENTY while the tenant has a request in flight.
-#define NOTIFIER_REQUEST_GAP_BUSY DUR_MS(100)
-#define NOTIFIER_PLENTY_BUSY      1024
-// These replace them while no waiting alert is urgent. An alert is not urgent if a fresh evaluation
-// confirms the state that the notifier has received, unless its lifetime is so short that it might
-// expire during the wait.
-#define NOTIFIER_REQUEST_GAP_RESENDS DUR_MS(100)
-#define NOTIFIER_PLENTY_RESENDS      192
-#define NOTIFIER_URGENT_LIFETIME     DUR_SECONDS(1)
+// one request. A request with a new or resolved alert makes Alertmanager sync its disk and call its
+// peers, which costs more than a hundred resent alerts do.
+#define NOTIFIER_REQUEST_GAP DUR_MS(100)
+#define NOTIFIER_PLENTY      512
+#define NOTIFIER_PLENTY_BUSY 1024 // replaces NOTIFIER_PLENTY while a request is in flight
+// An alert with a shorter lifetime than this is urgent, since it might expire during the wait.
+#define NOTIFIER_URGENT_LIFETIME    DUR_SECONDS(1)
+#define NOTIFIER_REQUEST_GAP_URGENT DUR_MS(5)
 
 // An unused tenant is freed after one to two times this duration.
 #define TENANT_IDLE_TIME DUR_HOURS(1)

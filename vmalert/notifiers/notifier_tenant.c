@@ -176,16 +176,15 @@ static bool outranks(const struct notice *older, const struct notice *newer, str
     return is_weaker && (!older->is_firing || older->end > env_now(env));
 }
 
-static bool is_urgent(const struct notifier_tenant *tenant, const struct notice *notice)
+static bool is_urgent(const struct notice *notice)
 {
     dur_ns lifetime = sub_saturated(notice->end, notice->all->evaluated_at);
-    return notice_is_owed(notice, tenant->queue->notifier) || notice->is_remembered ||
-           (notice->is_firing && lifetime < NOTIFIER_URGENT_LIFETIME);
+    return notice->is_firing && lifetime < NOTIFIER_URGENT_LIFETIME;
 }
 
 static void add_to_order(struct notifier_tenant *tenant, const struct notice *waiting)
 {
-    tenant->has_urgent |= is_urgent(tenant, waiting);
+    tenant->has_urgent |= is_urgent(waiting);
     send_order_add(&tenant->order, waiting->all->rule_key, waiting->alert->labels);
 }
 
@@ -213,7 +212,7 @@ void notifier_tenant_put(struct notifier_tenant *tenant, struct notice *notice, 
     } else if (outranks(older, notice, all->env)) {
         mark_missed(tenant, notice);
     } else {
-        tenant->has_urgent |= set == &tenant->waiting && is_urgent(tenant, notice);
+        tenant->has_urgent |= set == &tenant->waiting && is_urgent(notice);
         notices_ref(notice->all);
         map_replace_item(set, hash_of(notice), older, notice);
         notices_unref(older->all);

@@ -284,7 +284,7 @@ static void evaluate(struct scene *s, char name)
     struct rule_alert *a = s->alerts[name - 'a'];
     a->end = env_now(s->env) + s->lifetime;
     hand_over(s, &(struct alert_due){a, ALERT_TO_ALL}, 1);
-    sim_run(s->world, NOTIFIER_REQUEST_GAP + DUR_MS(1));
+    sim_run(s->world, NOTIFIER_REQUEST_GAP_URGENT + DUR_MS(1));
 }
 
 // Like check_told for the first manager, without the ends: "a|bc|".
@@ -310,30 +310,27 @@ static void resends_wait_for_each_other(void **state)
     evaluate(&s, 'b');
     evaluate(&s, 'c');
     check_names(&s, "a|");
-    sim_run(s.world, NOTIFIER_REQUEST_GAP_RESENDS);
+    sim_run(s.world, NOTIFIER_REQUEST_GAP);
     check_names(&s, "a|bc|");
-    sim_run(s.world, NOTIFIER_REQUEST_GAP_RESENDS);
+    sim_run(s.world, NOTIFIER_REQUEST_GAP);
     evaluate(&s, 'd'); // no request has started recently
     check_names(&s, "a|bc|d|");
     scene_done(&s);
 }
 
-static void a_start_or_resolution_does_not_wait_for_resends(void **state)
+static void starts_and_resolutions_share_a_request(void **state)
 {
     (void)state;
     struct scene s;
     scene_init_near(&s);
-    s.alerts[0]->owed_to = s.alerts[2]->owed_to = ALERT_TO_ALL;
+    s.alerts[0]->owed_to = s.alerts[1]->owed_to = s.alerts[2]->owed_to = ALERT_TO_ALL;
+    s.alerts[2]->life.state = ALERT_INACTIVE;
     evaluate(&s, 'a');
     evaluate(&s, 'b');
     evaluate(&s, 'c');
+    check_names(&s, "a|");
+    sim_run(s.world, NOTIFIER_REQUEST_GAP);
     check_names(&s, "a|bc|");
-    evaluate(&s, 'd');
-    check_names(&s, "a|bc|");
-    s.alerts[3]->life.state = ALERT_INACTIVE; // replaces its waiting resend
-    s.alerts[3]->owed_to = ALERT_TO_ALL;
-    evaluate(&s, 'd');
-    check_names(&s, "a|bc|d|");
     scene_done(&s);
 }
 
@@ -355,7 +352,7 @@ int test_notifiers(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rules_in_a_row_share_a_request),
         cmocka_unit_test(resends_wait_for_each_other),
-        cmocka_unit_test(a_start_or_resolution_does_not_wait_for_resends),
+        cmocka_unit_test(starts_and_resolutions_share_a_request),
         cmocka_unit_test(a_resend_that_expires_soon_does_not_wait),
         cmocka_unit_test(a_silent_notifier_delays_nobody_and_learns_what_is_new),
         cmocka_unit_test(what_a_notifier_missed_is_noted_for_it_alone),
