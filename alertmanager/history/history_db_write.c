@@ -342,7 +342,8 @@ static void write_record(struct writer *w, str record)
     w->has_stored = false;
     if (decode(record, &e) && !is_too_old(w, &e))
         (e.kind == HISTORY_FIRING ? write_episode : write_event)(w, &e);
-    if (w->has_stored)
+    // More changes than the journal takes are saved by a commit, which needs no copy of them.
+    if (w->has_stored && w->changes.n <= history_db_transaction_bytes(w->db))
         pb_put_record(&w->changes, record);
 }
 
