@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // alert_replication_internal.h: declarations shared by alert_replication.c (sends and merges
 // alerts), alert_replication_expiry.c (queries the peers before an alert expires),
-// alert_replication_routing.c (hashes the routes and recipients) and alert_replication_deferred.c
-// (keeps the replicas that wait for such a hash).
+// alert_replication_routing.c (hashes the routes and recipients), alert_replication_rollout.c
+// (learns which configurations the peers have) and alert_replication_deferred.c (keeps the replicas
+// that wait for a hash).
 #pragma once
 #include "alertmanager/alerts/alert_replica.h"
 #include "alertmanager/alerts/alert_replication.h"
@@ -50,11 +51,26 @@ struct routing {
 
     struct recipient_hashes receivers;
     struct route_list matched;
-    struct channel *channel; // announces `whole`
     bool takes_quick_hashes; // gossip was authenticated at the start
-    uint64_t whole;          // routes ^ recipients
-    mono_ns differs_at;      // when a peer last announced another one; 0: none differs
-    struct timer announce_timer;
+};
+
+// A configuration is named by its hash, routes ^ recipients.
+struct known_configs {
+    uint64_t present, previous; // `previous` is 0 until the first change
+};
+
+struct other_config {
+    uint64_t peer;              // a hash of its name
+    uint64_t present;           // the configuration that the peer has
+    struct known_configs bases; // those to which its replicas can refer
+};
+
+struct rollout {
+    struct channel *channel; // announces `own`
+    struct known_configs own;
+    VEC(struct other_config) others; // the last announcement of each peer that has differed
+    mono_ns differs_at;              // when a peer last announced another one; 0: none differs
+    struct timer timer;
 };
 
 // How a recipient's missing hash is computed. HASH_QUICKLY takes the quick hash instead.
@@ -75,6 +91,7 @@ struct alert_replication {
     struct cluster_watch watch;
     struct timer reach_timer;
     struct routing routing;
+    struct rollout rollout;
     struct deferred deferred;
     struct complaint other_routes_complaint, too_large_complaint;
     struct expiry expiry;
@@ -118,12 +135,22 @@ void routing_done(struct alert_replication *r);
 bool routing_prepare(struct alert_replication *r, const struct alert *a, enum hashing hashing);
 // Returns false if a hash is missing. Only peers with the same configuration then take the replica.
 bool routing_describe(struct alert_replication *r, struct alert_replica *replica);
+// Describes a replica by the receivers' own hashes, which routing_has_added_integrations needs.
+void routing_describe_handed_over(struct alert_replication *r, struct alert_replica *replica);
 enum routing_match routing_compare(struct alert_replication *r,
                                    const struct alert_replica *replica);
 // Returns whether the alert has the same recipients here as at the peer, except that one receiver
 // has one or two more integrations here. The first call for a receiver computes slow hashes.
 bool routing_has_added_integrations(struct alert_replication *r,
                                     const struct alert_replica *replica);
+
+void rollout_init(struct alert_replication *r);
+void rollout_done(struct alert_replication *r);
+// Announces a changed configuration, and exchanges the alerts again.
+void rollout_set_config(struct alert_replication *r, uint64_t config);
+// Returns a configuration that this peer and each peer that differs has, or had before its last
+// change. Returns 0 if there is none.
+uint64_t rollout_common_base(const struct rollout *x);
 
 void deferred_init(struct alert_replication *r);
 void deferred_done(struct alert_replication *r);

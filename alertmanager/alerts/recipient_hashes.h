@@ -12,6 +12,9 @@ struct recipient {
     uint64_t salt;
     uint64_t hash;       // of the digest; 0: not computed
     uint64_t quick_hash; // the digest's first bytes
+    // quick_hash as it was in the announced configuration; 0: no route had this receiver there.
+    uint64_t announced_hash;
+    bool is_unchanged; // the configuration before that one had the same recipients
     // The low half of each hash that the receiver has without one or two of its integrations, for
     // routing_has_added_integrations; 0: not computed. The slow hashes come first, then the quick.
     uint32_t reduced[2][REDUCED_HASHES_MAX];

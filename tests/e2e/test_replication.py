@@ -201,6 +201,33 @@ class Replication(unittest.TestCase):
         self.call(a, "/api/v2/alerts", [alert("Same", 3600)])
         self.expect_listed(peers[1:], ["Same"])
 
+    def test_during_a_rollout_by_reloads_alerts_are_shared_unless_their_receiver_differs(self):
+        def edit(am, url):
+            config = json.loads(self.config(receiver="other"))
+            config["receivers"][1]["webhook_configs"][0]["url"] = self.sink.url(url)
+            self.world.write(os.path.basename(am.config_path), json.dumps(config))
+            self.call(am, "/-/reload", "")
+
+        def expect_shared(step, sender, alike):
+            """The alert of the edited receiver is sent first, so it has arrived or been rejected before the other."""
+            self.post(sender, f"Edited{step}")
+            self.call(sender, "/api/v2/alerts", [alert(f"Same{step}", 3600)])
+            wait_for("the shared alerts", lambda: all(f"Same{step}" in self.names(am) for am in peers)
+                     and all(f"Edited{step}" in self.names(am) for am in alike), alive=peers)
+            self.assertEqual([am.name for am in peers if f"Edited{step}" in self.names(am)], [am.name for am in alike])
+
+        a, b, c = peers = self.cluster("abc", self.config(receiver="other"))
+        edit(a, "first")
+        expect_shared(1, a, [a])
+        expect_shared(2, b, [b, c])
+        edit(b, "second")  # a and b differ, and both have come from the configuration of c
+        expect_shared(3, b, [b])
+        edit(b, "third")  # b has now forgotten that configuration
+        expect_shared(4, b, [b])
+        expect_shared(5, c, [c])
+        edit(c, "first")
+        expect_shared(6, a, [a, c])
+
     def test_alerts_of_an_inhibition_are_shared_only_between_equal_routes(self):
         def config(**route):
             rule = {"source_matchers": ["alertname=Source"], "target_matchers": ["alertname=Target"]}
