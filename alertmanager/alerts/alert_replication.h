@@ -12,6 +12,15 @@
 // A peer accepts an alert only if both peers send it to the same recipients, because some clusters
 // share only silences.
 //
+// Owed pages would then be lost in a rollout that also edits the routes. So for 10 minutes after
+// its start or an edit, a peer accepts an alert with owed pages from a peer with other routes, in
+// two cases. Escalations and fallbacks are not compared in either case.
+//
+// - The alert has the same receivers on both peers, with the same recipients. A resolved alert is
+//   then accepted even without owed pages.
+// - One of those receivers has one or two more integrations here, and the other peer is leaving
+//   while its destination fails. An owed page is adopted only for its own destination.
+//
 // Thread: core. Memory: 4 bytes per alert, while there are peers.
 #pragma once
 #include "alertmanager/alerts/alerts.h"

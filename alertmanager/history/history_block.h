@@ -5,7 +5,8 @@
 // short to compress. A block is stored as three columns, so that a scan decompresses only what its
 // filter tests.
 //
-// Thread: any one. Format: docs/internals/wire/history.md.
+// Thread: any one. Format: history_block.c. Each column is stored as one zstd frame with a
+// checksum.
 #pragma once
 #include "alertmanager/history/history_event.h"
 #include "base/core/containers/vec.h"

@@ -16,8 +16,12 @@
 //
 // Errors are sticky: after the first one every call does nothing, until history_db_end reports it.
 //
+// SCHEMA in history_db.c has the tables. A file of a later format is left untouched, and no history
+// is recorded. Damage to the file's header can look like a later format; `sqlite3 history.db
+// 'PRAGMA user_version = 2'` corrects that. The journal consists of frames
+// (base/service/disk/frames.h) of the kind `history`, each with length-prefixed events.
+//
 // Thread: one worker at a time. Memory: HISTORY_DB_CACHE_KIB, and about a megabyte of blocks.
-// Schema: docs/internals/wire/history.md.
 #pragma once
 #include "alertmanager/history/history_event.h"
 #include "base/core/containers/map.h"

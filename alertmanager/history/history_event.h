@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // history_event.h: one event of the history, as it is queued, stored, sent to peers and shown.
 //
-// Thread: any. Wire: protobuf, docs/internals/wire/history.md.
+// An event is encoded as a protobuf message, whose field numbers are those of FIELDS in
+// history_event.c. Times and hashes are fixed64. Each alert of a notification takes nine bytes: its
+// fingerprint, little-endian, and 1 if it is resolved. Readers skip unknown fields. Release 0.6.0
+// writes neither field 34 nor 35, and earlier releases write no field from 31 on.
+//
+// Thread: any.
 #pragma once
 #include "base/core/numbers/time.h"
 #include "base/model/labels.h"

@@ -11,7 +11,9 @@
 // Rows that a peer has imported are offered too, so the cluster keeps the events of a peer that is
 // gone, and a new peer gets them all. One message per pair of peers is under way at a time.
 //
-// Thread: core. Wire: docs/internals/wire/history.md.
+// Thread: core. Wire: the channel `his`, with the records that history_sync.c lists. Numbers are
+// big-endian. KEYS has one length-prefixed record for each block: its sequence number, and then the
+// time, subject and end of each event.
 #pragma once
 #include "alertmanager/history/history.h"
 

@@ -17,7 +17,7 @@
 //   1 byte   the format, 1
 //   1        enum ack_state
 //   5 × 8    version, ends_at, expires_at, starts_at, last_starts_at: Unix ns, big-endian
-//            the labels, as in docs/internals/wire/alerts.md
+//            the labels, as in alert_wire.h
 //            ID, name, user and comment, each as a varint length and UTF-8
 //            optionally replaced_id, in the same form
 //

@@ -168,8 +168,18 @@ void alert_prefetch(struct alert *const *alerts, size_t count, size_t at);
 
 // ---- drafts: alerts as a sender posts them ------------------------------------------------------
 
-// What Tocsin's vmalert adds to a post: docs/internals/wire/alerts.md. Each is 0 if it is not
-// given.
+// What Tocsin's vmalert adds to a posted alert. Each member is 0 if its JSON field is not given.
+//
+//   remembered    true: the sender has not just evaluated the alert (alert_draft.is_remembered)
+//   awaits        "data": it is remembered because its datasource lacks recent data, and so
+//                 keeps inhibiting other alerts
+//   heldReason    why it is remembered, as in vmalert's API; only the web UI uses this
+//   returnedAt    since then the sender observes it again, and its `for` has not passed. The
+//                 report counts as remembered if the alert had resolved by then, and otherwise
+//                 as observed, whatever `remembered` says
+//   eventsFrom,   the ends of the first and the last missed interval of the logs, if only such
+//   eventsUntil   intervals have fired the alert
+//   earlySeconds  digits in a string, up to 127: it counts as that much older for group_wait
 struct draft_marks {
     time_ns returned_at, events_from, events_until;
     uint8_t early_s;

@@ -25,8 +25,8 @@
 // While disk writes fail, alerts are kept in memory only. No POST waits for the disk longer than
 // JOURNAL_RESPONSE_MAX.
 //
-// Files: "<storage.path>/alerts.state" and journals beside it; see journal.h,
-// docs/internals/wire/alerts.md.
+// Files: "<storage.path>/alerts.state" and journals beside it (journal.h). They all consist of
+// frames of the kind `alerts`, with the records of alert_wire.h.
 // Thread: core. Memory: nothing per alert once they are restored.
 #pragma once
 #include "alertmanager/states/alert.h"

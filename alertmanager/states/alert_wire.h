@@ -1,6 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 // alert_wire.h: encodes an alert as a record for the alerts' journal and snapshot. Only Tocsin
-// reads this format. Layout: docs/internals/wire/alerts.md.
+// reads this format. Numbers are big-endian, and times are Unix nanoseconds.
+//
+//   1 byte   ALERT_RECORD_VERSION
+//   1        flags. 1: resolve_timeout has set the end. Only read: 2: is_removed,
+//            4: may_have_sent_firing, 8: may_have_sent_resolved
+//   varint   the number
+//            the labels: a varint count, then each name and value with a varint length in front,
+//            sorted by name
+//   8 + 4    startsAt, and its offset from UTC in seconds
+//   8 + 4    endsAt as the sender gave it, in the same form
+//   8        updated_at. An endsAt that is not later is a resolution, or an expiry that a flush saw
+//            the annotations, in the form of the labels
+//            the generator URL, with a varint length in front
+//
+// A record of another version is left out, and its file counts as damaged. A snapshot's record has
+// the newest number at the moment of its encoding, so it includes all journal records up to that
+// number.
+//
+// The record of a hold has no flags, annotations or URL. Its startsAt is the lowest number, which
+// marks it. Its endsAt is the last return from a long hold, or 0. Its updated_at is the arrival of
+// the last observed report before the hold, or 0 if the alert is not held.
 //
 // Thread: core. Encoding allocates nothing; decoding borrows from the record.
 #pragma once

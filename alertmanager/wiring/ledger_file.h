@@ -3,7 +3,8 @@
 // journals. A record above FRAMES_RECORD_BYTES_MAX is not kept, with a warning; after a restart it
 // is rebuilt from the notification log.
 //
-// Thread: core. Layout: docs/internals/wire/ledger.md.
+// Thread: core. Layout: frames of the kind `ledger`, with the records of
+// notify/ledger/ledger_wire.h.
 #pragma once
 #include "alertmanager/states/journal/journal.h"
 #include "notify/ledger/ledger.h"

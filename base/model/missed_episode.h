@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // missed_episode.h: an alert that has begun and ended without reaching any Alertmanager, as vmalert
-// posts it to /api/v2/alerts/missed. Wire: docs/internals/wire/alerts.md.
+// posts it to /api/v2/alerts/missed. The body is an array of these:
+//
+//   {"labels": {"alertname": "BackupFailed"}, "beganAt": <RFC 3339>, "endedAt": <RFC 3339>}
+//
+// The episode is not posted as a resolution, because it may be a day old, and must not end a later
+// episode of the same alert.
 #pragma once
 #include "base/core/containers/vec.h"
 #include "base/model/label_list.h"

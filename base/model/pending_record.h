@@ -2,7 +2,18 @@
 // pending_record.h: what a vmalert without storage leaves with Alertmanager about a pending alert.
 //
 // All times are queried times of that vmalert, in whole milliseconds. Alertmanager compares them
-// only with each other. Wire: docs/internals/wire/alerts.md.
+// only with each other. A request is an array of records in these two forms:
+//
+//   {"key": "5f0c1e2d3b4a6978", "activeAt": <RFC 3339>, "seenAt": <RFC 3339>}
+//   {"key": "0a1b2c3d4e5f6071", "endedAt": <RFC 3339>}
+//
+// Alertmanager keeps up to three records with different activeAt for each key. An endedAt deletes
+// the records that began by that time. For five minutes, Alertmanager then also ignores records
+// whose seenAt is not later.
+//
+// The response is an object. Its member `earlier` has the kept records of the posted keys that
+// began before the posted activeAt. Its member `rejected` counts the records for which there was no
+// memory.
 #pragma once
 #include "base/core/containers/vec.h"
 #include "base/core/numbers/time.h"

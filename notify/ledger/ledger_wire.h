@@ -1,6 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 // ledger_wire.h: the encoding of the ledger: whole records on the disk, and the summary that a log
-// entry carries to the peers. Layouts: docs/internals/wire/ledger.md.
+// entry carries to the peers.
+//
+// A u64 is little-endian, a text has a varint length in front, and a diff is a zigzag varint that
+// is added to a base. Times are Unix nanoseconds. The names are those of the structs' members.
+//
+//   record       = byte 1  varint number  text group_key  text receiver  text integration
+//                  varint idx  varint merged_idx + 1  varint kind_count  u64 destination
+//                  varint group_interval  byte flags  notification
+//                  diff log_version, from last.version  text memos  varint count  { episode }
+//   flags          1: has_intent, 2: is_firing, 4: is_escalation, 8: ignored
+//   notification = u64 sent_at  diff flush_phase, from sent_at  varint version
+//   memos        = { text key  text value }
+//   episode      = u64 hash  byte bits  diff starts_at  diff at  diff seen_s
+//   bits           0 to 3: state. 4 and 5: origin. 6: CAVEAT_MAY_BE_OPEN or CAVEAT_CUT.
+//                  7: STAGE_EARLY while "firing" is owed, and otherwise is_unlisted
+//   owed since   = diff owed_since, from 0  byte 1 for STAGE_FALLEN_BACK, otherwise 0
+//
+// Episodes are sorted by hash. Their diffs count from the previous episode, and those of the first
+// episode from sent_at. If an episode has an owed_since, the first memo has the key `tocsin.owed`.
+// Its value is the record's number as a varint, and then "owed since" for each episode, up to the
+// last that has such a time.
+//
+// A log entry has the summary in its field 1000. It omits the episodes that the destination has
+// never received. An entry without that field covers the current episode of each alert that it
+// lists.
+//
+//   summary      = byte 2  tag, big-endian in 2 bytes  varint kind_count  notification
+//                  varint follows, except in version 1  { episode }
+//
+// A summary has at most 256 finished episodes of alerts that have left the group. The oldest are
+// omitted, so a peer that was down meanwhile may notify them again. With more than 100,000
+// episodes, an entry has only upstream's two lists.
+//
+// A record of the channel `dbt` has one alert's owed pages, with their total length in front as a
+// varint, and then the alert's replica. Its ids are big-endian, and its `at` and owed_since are by
+// the writer's monotonic clock. The diffs count from 0.
+//
+//   owed page    = 8 bytes: notify_log_key_id, with the destination's tag in place of its position
+//                  8 bytes: a hash of that tag, for a peer with other routes; 0 unless the writer
+//                  is leaving and the destination fails
+//                  episode  owed since
 #pragma once
 #include "base/text/codec/cursor.h"
 #include "notify/ledger/ledger.h"

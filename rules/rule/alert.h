@@ -6,8 +6,8 @@
 #include "base/model/labels.h"
 #include "rules/rule/alert_life.h"
 
-// What posts say about an alert beyond upstream's fields: docs/internals/wire/alerts.md. Each is 0
-// unless it applies, and none is stored.
+// What posts say about an alert beyond upstream's fields: see struct draft_marks in
+// alertmanager/states/alert.h. Each is 0 unless it applies, and none is stored.
 struct alert_marks {
     // The evaluation that returned the firing alert after others could not, until `for` has passed.
     // One that finds it between its two thresholds counts as such.

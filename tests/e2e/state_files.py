@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Writes the files from which an alertmanager, ours or the packaged one, loads its states
-(docs/internals/wire/nflog.md)."""
+(alertmanager/states/journal/journal.h)."""
 
 import os
 import time

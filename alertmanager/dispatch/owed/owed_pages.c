@@ -9,7 +9,7 @@
 //
 // A peer's message only ever adds owed pages. The notification log says which were delivered, and
 // each peer's own flush cancels those that are silenced or too old. Layout:
-// docs/internals/wire/ledger.md.
+// notify/ledger/ledger_wire.h.
 #include "alertmanager/dispatch/owed/owed.h"
 #include "notify/ledger/ledger_log.h"
 #include "notify/ledger/ledger_wire.h"

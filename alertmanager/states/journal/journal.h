@@ -17,7 +17,8 @@
 //
 // Compaction: further appends go to the other journal, and the state is encoded. Once the new
 // snapshot has replaced the old one, the first journal is emptied. A crash at any step loses
-// nothing.
+// nothing. Besides the owner's requests, a compaction runs when the journals reach four times the
+// size of the snapshot, but at least 16 MiB and at most 256 MiB.
 //
 // If the disk is full or hangs, waiting callers get an error within JOURNAL_RESPONSE_MAX, and it is
 // logged. Further commits fail. Whatever the owner keeps in its state regardless is written by a

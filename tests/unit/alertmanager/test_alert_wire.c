@@ -72,7 +72,7 @@ static void a_version_comes_back_as_it_was(void **state)
     world_done(&w);
 }
 
-// The layout of docs/internals/wire/alerts.md.
+// The layout of alert_wire.h.
 static void the_bytes_are_those_of_the_page(void **state)
 {
     (void)state;
