@@ -11,6 +11,22 @@
 //
 // A rule that reads what this process records is put off until a query (a probe) finds those
 // samples. A storage accepts a write seconds before it shows it, so the response proves nothing.
+//
+// Such a rule does not wait for `ALERTS`, for a metric that it selects by a regular expression, or
+// for one of another datasource or tenant. After a restart, an alerting rule that was waiting skips
+// its round.
+//
+// A group is not prompt, and keeps its usual schedule, if it:
+//
+// - reads logs or Graphite;
+// - has eval_delay, eval_offset, `eval_alignment: false`, or an interval with a fraction of a second;
+// - reads a metric that this process records with a longer delay, also through other rules.
+//
+// The delay must cover the time until a sample is visible, since a recorded result is never
+// corrected. With samples that were 25 s late, a delay of 15 s lost 53 of 240 events of
+// increase(x[1m]), and 30 s lost none. VictoriaMetrics 1.150 shows a sample after about 3.5 s, and
+// a new series after up to 11 s. Queries have latency_offset=1ms, because its data would otherwise
+// be 30 s old.
 #pragma once
 #include "rules/group/group.h"
 

@@ -5,6 +5,24 @@
 // checks (lint_live.h) query one. Both add to a list of findings, which vmalert-tool prints and
 // vmalert's web UI shows.
 //
+// A check reports nothing where it is unsure, and assumes nothing that is true of only one of
+// VictoriaMetrics and Prometheus. Labels are also followed through the recording rules of the same
+// tenant. Another program may write the same metric, so a finding that depends on a recording is
+// never an error. These cases are left out on purpose, besides those that a check's source names:
+//
+//   template-label    a use that a test guards, as in `if $labels.pod`; a label that only one side
+//                     of `or` lacks
+//   never-matches     `or`, `default` and fill()
+//   value-in-label    a value that only chooses between constants
+//   empty-query       a use inside `with`, `range` or a test of the result; a query of the series
+//                     that make the alert fire
+//   duplicate-record  rules whose labels, tenants, filters or metrics differ
+//   always-true,      an alert with a name such as Watchdog; in LogsQL, a count of all logs
+//   always-fires
+//
+// Graphite and VictoriaLogs groups get value-in-label, empty-query and template-error, and
+// duplicate-record for identical expressions.
+//
 // Thread: any. The rules must not change while the checks run.
 #pragma once
 #include "base/core/memory/arena.h"

@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// lint_live.h: the checks of rules that query a datasource. Manual: docs/internals/lint.md.
+// lint_live.h: the checks of rules that query a datasource. Manual: docs/reference/lint.md.
 //
 // A run has at most `concurrency` queries in flight, and sends no query twice. It uses the
 // parameters, headers and tenant of each group. A failing datasource yields one LINT_DATASOURCE
 // error per cause, and is not queried again for every rule.
+//
+// Each rule's own query is sent once, and the other instant queries return at most one series. A
+// listing is cut at 100,000 names, and fails above 16 MiB. A partial response counts as a failure.
+//
+// `no-series` does not report a selector that may well be empty, such as one inside absent(). Nor
+// does it report ALERTS, ALERTS_FOR_STATE, or a metric that a loaded rule of the same tenant
+// records.
 //
 // Thread: core.
 #pragma once

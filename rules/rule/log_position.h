@@ -5,6 +5,18 @@
 // misses would never alert. Rules with `for` need no position, since one interval cannot fire them.
 // An interval whose response was untrusted is read again while the datasource recovers, and once
 // when its responses are trusted again.
+//
+// A rule evaluates the current interval first, and then the missed ones, newest first, until its
+// next evaluation is due. It does not repeat a query that was wrong or exceeded `limit`. The
+// position outlasts a restart, an edit and a hand-over if the rule and its group keep their names.
+// After the failure of a shard member, the new owner goes back by one interval plus twice
+// -cluster.peerTimeout.
+//
+// A late result can fire alerts, but resolves none, and its series with the value 0 are ignored.
+// Its alerts fire for at least one interval, and for up to 10 minutes while no notifier accepts
+// them. Another replica may already have alerted on the same event. Tocsin's Alertmanager ignores
+// the late alert if all its intervals lie within the last episode. Otherwise the event may alert
+// twice.
 #pragma once
 #include "rules/rule/rule.h"
 

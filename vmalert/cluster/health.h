@@ -9,6 +9,14 @@
 // If a failure affects all members, they notice its start and end at different times, and that must
 // not move a group. A member therefore reports better health only after the member that evaluates
 // the group has had time to retry.
+//
+// After a datasource error, the new owner needs two successful probes, an interval apart. With an
+// interval of 1m, it takes over about 60 to 70 s after the first failed evaluation, and the old
+// owner resends its alerts meanwhile. An owner that has lost its notifiers cannot resend, so one
+// probe is enough. That takes up to four times -cluster.peerTimeout.
+//
+// No group moves if a rule is broken, if remote write fails, if an Alertmanager responds but
+// rejects the alerts, or if a datasource returns stale data without an error.
 #pragma once
 #include "rules/group/group.h"
 

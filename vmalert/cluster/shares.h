@@ -24,6 +24,12 @@
 //
 // A member without a configured number takes a free one whenever it sees its own at another member.
 // Its groups then move like those of any member that is no longer their owner.
+//
+// If an owner dies, the new owner fetches the alerts from the group's other owner. Without one, it
+// restores them from remote read, or else from the notifiers. After a partition, an alert keeps the
+// earlier of its two activeAt, unless the other side has seen it start later. With a timeout below
+// half of the shortest interval, no group misses more than one evaluation. A group is never divided
+// among members.
 #pragma once
 #include "vmalert/cluster/handover.h"
 

@@ -3,6 +3,10 @@
 //
 // An expression is sent as a POST with all parameters in the URL. If it is too long for a URL, it
 // goes into a form body. A listing is a GET, the only method that all servers accept for it.
+//
+// With a tenant, the path begins with /select/<tenant>/prometheus or /select/<tenant>/graphite.
+// VictoriaLogs gets the headers AccountID and ProjectID instead, unless either is configured. The
+// parameter tocsin_datasource is never sent.
 #pragma once
 #include "vmalert/datasource/datasource_http.h"
 

@@ -4,6 +4,11 @@
 // The user's query must return a series. Rules never wait for it, but get its last outcome with
 // their results (rules/group/untrusted.h).
 //
+// The query is evaluated -rule.evalDelay in the past, or -rule.promptDelay if that is set. It has
+// the language of -rule.defaultRuleType, and no group's `params` or `headers`. For VictoriaLogs it
+// can be `* | stats count() as n | filter n:>0`. All addresses of a dns+ or srv+ URL share one
+// check.
+//
 // Thread: core. All functions accept NULL, which stands for a server without a check.
 #pragma once
 #include "base/env/env.h"

@@ -5,6 +5,10 @@
 // generation 1. It is replaced when all samples before the position are on disk. Its record has
 // five little-endian u64: the hash, the end of the range in Unix nanoseconds, the group, the rule,
 // and the nanoseconds of that rule that are done.
+//
+// The same command resumes an interrupted replay. It starts over if the rules, times, labels or
+// URLs differ, or if samples were dropped. An alerting rule with `for` is queried from the start
+// again, but written only from where it stopped.
 #pragma once
 #include "vmalert/replay/replay.h"
 

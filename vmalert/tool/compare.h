@@ -2,6 +2,9 @@
 // compare.h: `vmalert-tool compare`, which compares the rules and alerts of two running servers.
 //
 // They evaluate at different moments, so only a difference that lasts is reported.
+//
+// A rule is identified by its group's name and its own, and an alert by its labels. If the two
+// responses of /api/v1/rules differ, both are read again after -wait.
 #pragma once
 #include "base/env/env.h"
 #include "base/flags/flags.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// web_lint.h: the linter's findings in the API (docs/internals/lint.md).
+// web_lint.h: the linter's findings in the API (docs/reference/lint.md).
 //
 // Every member of a sharded vmalert has all rules, so these requests are never forwarded to another
 // member.

@@ -13,6 +13,13 @@
 //   one second, until a part is accepted or REJECTED_SECONDS_MAX parts have been dropped.
 // - If a part is accepted in that mode, the samples' age was the cause. The next time, drops in
 //   REJECTED_RULES_AGAIN rules are enough to enter the mode.
+//
+// Within those limits, valid samples can be dropped together with the rejected ones.
+//
+// A rejection is a 400, 409, 413 or 422, a 500 with "too old sample", or a 429 with
+// "err-mimir-max-active-series". A wrong URL can cause such a status too. So unless the response
+// names the samples' fault, an empty request is sent before a drop. If that fails too, the samples
+// stay queued, and the response counts as any other failure (suspects.h).
 #pragma once
 #include "vmalert/write/batch.h"
 

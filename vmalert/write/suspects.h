@@ -13,7 +13,11 @@
 //                         has accepted other samples meanwhile. Series with strikes go last, and
 //                         rarely.
 //
-// Samples are dropped from the SUSPECTS_STRIKES-th strike on, or when the room here is used up. A
+// Suppose that a firewall responds with 403 to one of a rule's 50 series, from 10:00:00 on. By
+// about 10:00:12 that series is found, and the other 49 have arrived. From the SUSPECTS_STRIKES-th
+// strike on, its oldest samples are dropped, twice as many each time. When the room here is used
+// up, the queue waits. One rule's suspects, valid samples included, are then dropped if the target
+// keeps accepting other samples, or if the queue in memory is full too and the rule is large. A
 // refusal costs a pause and an acceptance costs none, which is why the fan-out is wide.
 // Thread: core. Cost: nothing while there are no suspects, else one hash and lookup per sample.
 #pragma once
