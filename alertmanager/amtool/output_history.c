@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The tables of amtool history. The members of each kind of event are listed in
-// docs/internals/history.md.
+// docs/reference/openapi/alertmanager.yaml, under HistoryEvent.
 #include "alertmanager/amtool/cells.h"
 #include "alertmanager/amtool/names.h"
 #include "alertmanager/config/overlay_silence.h"

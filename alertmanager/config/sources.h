@@ -3,6 +3,10 @@
 //
 // The main file lists patterns under `include`. The included files follow it in the order of the
 // patterns, and by name within one pattern. They include nothing themselves.
+//
+// An empty included file is rejected, because a generator that fails often leaves one. A comment
+// makes it valid. If several includes match one file, the matchers of all of them apply. A variable
+// may supply a number or a boolean, but cannot add keys or list items.
 #pragma once
 #include "alertmanager/config/finding.h"
 

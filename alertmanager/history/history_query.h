@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // history_query.h: a page of events, a page of distinct alerts, or a summary of a time range.
 //
+// A filter treats a silence's equality matchers as its labels. The matcher receiver="pager" selects
+// the notifications to that receiver, and tests the label `receiver` of any other event. A gap is
+// recorded when it ends, so a page also has the first later gap that reaches back into the range.
+//
 // A query runs in slices, so that writes and other queries do not wait for its end.
 // Thread: core, except that a started query belongs to the worker until on_done.
 #pragma once

@@ -2,6 +2,10 @@
 // history_summary.h: the figures of a time range, for each alert name, receiver and part of the
 // range. docs/guides/web-ui.md defines them, and history_report.h writes them.
 //
+// If a group has several alert names, a notification counts once for each name that caused it. An
+// alert that flaps beside a steady one therefore gets the pages, and the names' sum can exceed the
+// receivers'. A repeat counts for the names of all firing alerts.
+//
 // Thread: the worker up to history_summary_finish, and then the core thread.
 #pragma once
 #include "alertmanager/history/history_db.h"

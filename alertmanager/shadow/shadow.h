@@ -6,8 +6,16 @@
 //                   └──────── compared ──────┴──────────────────────┴─────► report
 //
 // The poll also reads the configuration, which the report compares with the shadow's own.
-// The stores stay in memory, and gate.h prevents any other contact. docs/internals/shadow.md has
-// the rules of the comparison.
+// The stores stay in memory, and gate.h prevents any other contact. docs/internals/interfaces.md
+// explains the report.
+//
+// Each poll has a new connection, so that it reaches all peers behind a Service in time. An alert
+// resolves when the source stops listing it. If the process that responds has never listed the
+// alert, as after its restart, the alert stays until its endsAt, and at most 5 minutes. While the
+// source is down, all alerts stay until their endsAt, and at least 5 minutes.
+//
+// A shadow reads no receiver's secret or certificate. It rejects posted alerts and silences with
+// 503, so that it cannot swallow them.
 //
 // Thread: core. A poll is applied in one event loop iteration, however long that takes, so that no
 // flush sees an alert without the one that inhibits it. No page waits for a shadow.

@@ -2,6 +2,14 @@
 // jira.h: keeps one Jira issue per group. The issue is looked up by its label, created or updated,
 // and moved through the workflow as the group fires and resolves (developer.atlassian.com, "Search
 // After Write with Search And Reconcile").
+//
+// If a request that creates an issue gets no response, the attempt searches for 30 s before it
+// creates another. A second issue is still possible if the index lags longer, or if a peer takes
+// over that was not waiting when the sending peer crashed. If a person removes the label ALERT{…},
+// the next firing notification creates a new issue too.
+//
+// Unlike in upstream, network errors are retried, api.atlassian.com counts as Cloud, and fields
+// that Jira rejects are left out.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"

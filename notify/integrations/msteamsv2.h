@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // msteamsv2.h: posts an adaptive card to a Microsoft Teams workflow.
+//
+// A workflow may post 25 cards in five minutes as the Flow bot, and 300 as a user. Beyond that it
+// still responds 202, and retries the card itself. The response does not show which limit applies,
+// so requests are not slowed down.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // pushover.h: sends a message as the query parameters of a POST without a body (pushover.net/api).
+//
+// Pushover allows each sending address two requests at a time, so all integrations with the same
+// proxy and TLS settings share one queue. If two requests hang, a further one starts after 5 s.
 #pragma once
 #include "notify/integrations/common/integrations.h"
 

@@ -4,6 +4,9 @@
 //
 // A message needs an access token, which is requested first. It is cached until it is too old or
 // the service rejects it.
+//
+// Integrations share WeChat's rate limit if they have the same company, application and recipients.
+// A member whom several different lists of recipients include can still exceed it.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"

@@ -3,7 +3,9 @@
 // server.
 //
 // A *place* is a route, a side of an inhibition rule, or a silence of the overlay. There is an
-// alert for each value that the matchers of each place name, and one for each alerting rule.
+// alert for each value that the matchers of each place name, and one for each alerting rule. A
+// regular expression gives values for its alternatives, for the members of its classes, and for up
+// to two repeats.
 //
 // That is not enough if a route has moved. Suppose that severity="critical" now comes before
 // team="db". Only an alert with both labels shows that the team has lost its pages. So each place

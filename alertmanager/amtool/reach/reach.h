@@ -6,6 +6,11 @@
 // reach_nobody.c and reach_spelling.c. docs/reference/config-tests.md describes them.
 //
 // Time is at most proportional to the number of rules times the number of matchers.
+//
+// A label that neither the rule, its expression nor a flag sets is taken to be absent. If the
+// expression names it, as in `by (instance)`, it has a value that no matcher names, or any value if
+// another rule sets that label. A template can give any value. An expression with `or` can give
+// several alerts, and its rule is reported only if none of them reaches a receiver.
 #pragma once
 #include "alertmanager/config/diff/route_report.h"
 #include "rules/file/rule_file.h"

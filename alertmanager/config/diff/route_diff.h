@@ -4,7 +4,8 @@
 // An alert reaches a set of receivers, each directly, as an escalation or as a fallback. Receivers
 // are paired by name, and one without integrations is ignored. What differs in their integrations,
 // their times and timers, or the alert's inhibitions and silences is a detail. Alerts with the same
-// sets and the same details form one change.
+// sets and the same details form one change. Of a receiver's timers, the fastest route counts. If a
+// route was split by time intervals, the slowest part counts.
 //
 // Cost: for each alert two route_match calls, and a test of each inhibition rule and silence that
 // has changed.

@@ -10,6 +10,8 @@
 // always taken from the same file. Settings that are not needed here are skipped. As in AWS' SDK
 // for Go, a colon may replace the equals sign, and an indented line is an ordinary setting unless
 // it is nested under a setting without a value.
+//
+// An environment variable with the same meaning overrides a profile's endpoints and its CA bundle.
 #pragma once
 #include "base/core/strings/str.h"
 

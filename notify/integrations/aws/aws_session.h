@@ -6,6 +6,9 @@
 //   web identity ──► AssumeRoleWithWebIdentity ───┤     ┌────────────┐
 //   container ──► its endpoint ───────────────────┼──►──┤ AssumeRole ├──► on_credentials
 //   ec2 ──► token ──► name of the role ──► keys ──┘     └─ per role ─┘
+//
+// If the request for EC2's token gets no response within 5 s, the keys are requested without a
+// token, unless AWS_EC2_METADATA_V1_DISABLED is true.
 #pragma once
 #include "notify/integrations/aws/aws_call.h"
 #include "notify/integrations/aws/aws_plan.h"

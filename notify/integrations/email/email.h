@@ -3,6 +3,11 @@
 //
 // With OAuth2, an attempt first gets a token, which is cached until shortly before it expires, and
 // authenticates with XOAUTH2.
+//
+// If the server defers a recipient with a 4xx, as for a full mailbox, the others get the mail once,
+// and the fallback is not notified. The deferred recipient is retried alone, also after a restart
+// or by another peer, and gets one mail about all that it has missed. A resolved alert is kept for
+// that mail for --data.retention, or for an hour without send_resolved.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"
