@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Three alertmanagers and two vmalerts: kubectl apply -k docker/kubernetes
 # What to change first: the images and the namespace here, DATASOURCE in vmalert.yaml, the receivers in
-# config/alertmanager.yml, the rules in config/rules.yml. docs/internals/deployment.md says why it is as it is.
+# config/alertmanager.yml, the rules in config/rules.yml. ../README.md says why it is as it is.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: monitoring

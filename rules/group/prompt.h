@@ -19,7 +19,8 @@
 // A group is not prompt, and keeps its usual schedule, if it:
 //
 // - reads logs or Graphite;
-// - has eval_delay, eval_offset, `eval_alignment: false`, or an interval with a fraction of a second;
+// - has eval_delay, eval_offset, `eval_alignment: false`, or an interval that is no whole number
+//   of seconds;
 // - reads a metric that this process records with a longer delay, also through other rules.
 //
 // The delay must cover the time until a sample is visible, since a recorded result is never
