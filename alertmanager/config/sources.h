@@ -5,8 +5,9 @@
 // patterns, and by name within one pattern. They include nothing themselves.
 //
 // An empty included file is rejected, because a generator that fails often leaves one. A comment
-// makes it valid. If several includes match one file, the matchers of all of them apply. A variable
-// may supply a number or a boolean, but cannot add keys or list items.
+// makes it valid. If several includes match one file, the matchers of all of them apply. They
+// change no group key if a route's own matchers imply them, as team="db" implies team=~"db|cache".
+// A variable may supply a number or a boolean, but cannot add keys or list items.
 #pragma once
 #include "alertmanager/config/finding.h"
 
