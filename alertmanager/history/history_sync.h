@@ -9,7 +9,9 @@
 // KEYS, and the reader asks again for the blocks with a row that it lacks.
 //
 // Rows that a peer has imported are offered too, so the cluster keeps the events of a peer that is
-// gone, and a new peer gets them all. One message per pair of peers is under way at a time.
+// gone, and a new peer gets them all. One message per pair of peers is under way at a time. If a
+// notification finishes while its peer shuts down, the others get that event only when the peer
+// returns with its volume.
 //
 // Thread: core. Wire: the channel `his`, with the records that history_sync.c lists. Numbers are
 // big-endian. KEYS has one length-prefixed record for each block: its sequence number, and then the

@@ -8,6 +8,10 @@
 // and the fallback is not notified. The deferred recipient is retried alone, also after a restart
 // or by another peer, and gets one mail about all that it has missed. A resolved alert is kept for
 // that mail for --data.retention, or for an hour without send_resolved.
+//
+// White space, line breaks and commas around an address list are ignored. SMTPUTF8 is used where an
+// address needs it. Everything is rendered before MAIL, and the Message-Id ends in the sender's
+// domain.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"
