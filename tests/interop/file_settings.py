@@ -1,15 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """Every flag and key that names a file, each with a set-up that uses it.
 
-The keys come from the JSON schemas and the flags from the reference, which are both generated from the programs' tables.
+The keys come from the JSON schemas and the flags from the programs' help, which are both generated from their tables.
 """
 
 import dataclasses
 import json
 import pathlib
 import re
+import sys
 
 import certificates
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "reference"))
+import flags_page  # noqa: E402
 
 REFERENCE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference"
 FILE = "@FILE@"  # stands for the path under test
@@ -83,9 +87,8 @@ class Settings:
 
     @staticmethod
     def flags(program):
-        section = (REFERENCE / "flags.md").read_text().split(f"\n## {program}\n")[1].split("\n## ")[0]
-        cells = re.findall(r"^\| (`-[^|]*)\| (?:Configuration file|File)\b", section, re.MULTILINE)
-        return re.findall(r"`(-[\w.-]+)", "".join(cells))
+        return [name for command, name, text in flags_page.all_flags()
+                if command == program and re.match(r"(Configuration file|File)\b", text)]
 
     def heir(self, global_key):
         """A receiver that inherits this key."""

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The flags of a program as Markdown, from its help."""
+"""The flags of the programs, from their help: a list of all, and the servers' tables for the manual."""
+import fnmatch
 import functools
 import os
 import re
@@ -11,10 +12,6 @@ GO_INDENT = "    \t"
 # pages/flags.md says these once.
 GO_BOILERPLATE = "A list: "
 SAID_ONCE = (
-    " Each argument is one matcher: name=value, name!=value, name=~regex or name!~regex."
-    " A first argument that is none of these is the value of alertname.",
-    " As RFC 3339, for instance 2006-01-02T15:04:05-07:00.",
-    " A local time such as 02:00, 'yesterday 22:00' or 2026-03-01, RFC 3339, or a duration before now such as 90m or 7d.",
     ". In bytes, or with a unit from KB to TB or from KiB to TiB.",
     " Repeatable.",
     "; repeatable",
@@ -23,9 +20,13 @@ SAID_ONCE = (
 )
 # Ends the help of the flags that each of vmalert's HTTP clients has.
 OF_CLIENT = re.compile(r", for requests to (?:the corresponding )?-\w+\.\w+$")
+HELP = {"alertmanager": "--help", "amtool": "--help-long", "vmalert": "-help", "vmalert-tool unittest": "--help",
+        "vmalert-tool lint": "-help", "vmalert-tool compare": "-help"}
 
 
-def help_paragraphs(program: str, arguments: list) -> list:
+@functools.cache
+def help_paragraphs(command: str) -> list:
+    program, *arguments = *command.split(), HELP[command]
     path = os.path.join(os.environ["TOCSIN_BIN"], program)
     run = subprocess.run([path, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env={}, text=True, check=True)
     return [lines for text in re.split(r"\n\s*\n(?=.)", run.stdout) if (lines := text.strip("\n").splitlines())]
@@ -58,56 +59,53 @@ def read_flags(lines: list) -> list:
     return [(re.sub(r" \[ .* \]$", " ...", flag), escaped(without_repeats(text.strip()))) for flag, text in rows]
 
 
-@functools.cache
-def vmalert_flags() -> list:
-    return [row for lines in help_paragraphs("vmalert", ["-help"]) for row in read_flags(lines)]
+def names(flag: str) -> list:
+    """`-o, --[no-]output=simple` gives `-o` and `--output`."""
+    return re.findall(r"(?:^| )(-[\w.-]+)", re.sub(r"=.*|\[no-]", "", flag))
 
 
-def table(rows: list) -> str:
-    """Flags with one description share a row."""
-    flags = {}
-    for flag, text in rows:
-        flags.setdefault(text, []).append(f"`{flag}`")
-    return "| Flag | Description |\n| --- | --- |\n" + "\n".join(
-        "| " + " | ".join(cell.replace("|", "\\|") for cell in (", ".join(names), text)) + " |" for text, names in flags.items())
+def all_flags() -> list:
+    """[(command, name, description), …] of all programs."""
+    found = []
+    for program in HELP:
+        command = program
+        for lines in help_paragraphs(program):
+            lines = lines[1:] if lines[0] == "Commands:" else lines
+            if len(lines) > 1 and lines[1].startswith(" ") and COMMAND.fullmatch(lines[0]):
+                command = program + " " + re.match(r"[a-z-]+(?: [a-z][a-z-]*)*", lines[0])[0]
+            found += [(command, name, text) for flag, text in read_flags(lines) for name in names(flag)]
+    return found
 
 
-def clients_table() -> str:
-    return table([(flag.split()[0], OF_CLIENT.sub("", text)) for flag, text in vmalert_flags() if OF_CLIENT.search(text)])
+def listing(words: list) -> str:
+    return ", ".join(f"`{word}`" for word in dict.fromkeys(words))
 
 
-def own_table(program: str, rows: list) -> str:
-    """Refers to another table for the flags that it describes."""
-    if all(text.startswith("Accepted for compatibility") for _, text in rows):
-        return table([(flag, "[No effect](compatibility.md#accepted-and-without-effect)") for flag, _ in rows])
-    if program == "vmalert":
-        own = [row for row in rows if not OF_CLIENT.search(row[1])]
-        return table(own) + ("" if own == rows else "\n\nSee also [Credentials and TLS](#credentials-and-tls).")
-    inherited = [(row[0].split()[0], "As in [vmalert](#vmalert)") for row in rows if row in vmalert_flags()]
-    return table([row for row in rows if row not in vmalert_flags()] + inherited)
+def client_flags() -> str:
+    """The flags that each of vmalert's clients has, without their prefix."""
+    return listing([name.partition(".")[2] for command, name, text in all_flags()
+                    if command == "vmalert" and OF_CLIENT.search(text)])
 
 
-def paragraph(program: str, lines: list, has_topics: bool) -> list:
-    """A paragraph of help is an optional heading, optional prose, and optional flags."""
-    parts = []
-    if lines[0] == "Checks:":
-        return ["The [checks](lint.md) are " + ", ".join(f"`{line.strip()}`" for line in lines[1:]) + "."]
-    if lines[0] == "Commands:":
-        lines = lines[1:]
-    if len(lines) > 1 and lines[1].startswith(" ") and COMMAND.fullmatch(lines[0]):
-        name = re.match(r"[a-z-]+(?: [a-z][a-z-]*)*", lines[0])[0]
-        parts += [f"### {program} {name}", f"`{program} {lines[0]}`"]
-        lines = lines[1:]
-    elif re.fullmatch(r"[A-Z][^.]*:", lines[0]):
-        parts += [f"### {lines[0][:-1]}"] if has_topics else []
-        lines = lines[1:]
-    if prose := " ".join(line.strip() for line in lines[:first_flag(lines)]):
-        usage = re.fullmatch(r"(?i:usage: )(.*)|(\S+ .*\[(?:options|flags)\].*)", prose)
-        parts.append(f"`{usage[1] or usage[2]}`" if usage else escaped(without_repeats(prose)))
-    return parts + ([own_table(program, rows)] if (rows := read_flags(lines)) else [])
-
-
-def section(command: str) -> str:
-    program, *arguments = command.split()
-    paragraphs = help_paragraphs(program, arguments)
-    return "\n\n".join(part for lines in paragraphs for part in paragraph(program, lines, program == "vmalert"))
+def section(program: str, only_named: list) -> str:
+    """A table for each paragraph of a server's help. A flag that matches a pattern in `only_named` gets no row."""
+    parts, unused = [], set(only_named)
+    for lines in help_paragraphs(program):
+        rows, named = [], []
+        for flag, text in read_flags(lines):
+            patterns = {pattern for pattern in only_named if fnmatch.fnmatchcase(names(flag)[-1], pattern)}
+            unused -= patterns
+            if OF_CLIENT.search(text) or text.startswith("Accepted for compatibility"):
+                continue  # The page says where these are.
+            if patterns:
+                named.append(names(flag)[-1])
+            else:
+                rows.append("| " + " | ".join(cell.replace("|", "\\|") for cell in (f"`{flag}`", text)) + " |")
+        if program == "vmalert" and (rows or named):
+            parts.append(f"### {lines[0].removesuffix(':')}")
+        if rows:
+            parts.append("\n".join(["| Flag | Description |", "| --- | --- |", *rows]))
+        if named:
+            parts.append(f"Further flags: {listing(named)}.")
+    assert not unused, f"{program} has no flag like {unused}"
+    return "\n\n".join(parts)

@@ -3,8 +3,9 @@
 
 A page is Markdown in which a block, up to the next empty line, becomes the table of its heading:
 
-    @keys alertmanager.route.routes [like OTHER.PATH]
+    @keys alertmanager.route.routes [like OTHER.PATH] [as TITLE]
     key, other_key [attribute; attribute]: A sentence. $BASE is the key's name without _file.
+    - key, other_key
 
 The path leads from a file to the table. A table whose keys are merged into its parent is named `+` and
 its first key. `like` takes the lines for missing keys from an earlier block, and a block `@shared`, which prints
@@ -12,6 +13,9 @@ nothing, has lines for all later blocks of its page.
 
 A row is printed once. A line `@common PATH KEY...` prints those rows of a table under its own heading. The page's tables only
 name a key whose row is there, or in the table that they are `like`. A key `x_file` shares the row of `x`.
+
+The keys after `-` get no row, and their sentences appear only in the JSON Schema. The section's text must name them instead.
+A table with `as` has no rows and no heading of its own, so the text must name all its keys.
 
 Attributes add what the parser's table does not know: `required`, `secret`, `templated`, `plain` (not templated),
 `type T` (of a custom binder), `one of A B` and `default TEXT` (applied after parsing).
@@ -64,7 +68,8 @@ NESTED_TYPES = {
     "strings-or-tables": ("list of strings or {}", lambda table: {**STRINGS, "items": {"anyOf": [{"type": SCALAR}, table]}}),
     "strings-or-table": ("list of strings, or {}", lambda table: {"anyOf": [STRINGS, table]}),
 }
-BLOCK = re.compile(r"^@(keys|shared) ?(\S*)(?: like (\S+))?\n((?:.+\n)*)\n?", re.MULTILINE)
+BLOCK = re.compile(r"^@(keys|shared) ?(\S*)(?: like (\S+))?(?: as (.+))?\n((?:.+\n)*)\n?", re.MULTILINE)
+NO_ROWS = re.compile(r"^- (.*(?:\n +.*)*)\n", re.MULTILINE)
 COMMON = re.compile(r"^@common (\S+) (.*)\n\n", re.MULTILINE)
 LINE = re.compile(r"([\w, ]+?)(?: \[(.*?)\])?: (.+\.)")
 ATTRIBUTE = re.compile(r"(required|secret|templated|plain|type|one of|default) ?(.*)")
@@ -109,6 +114,8 @@ class Table:
     keys: list
     page: str = ""
     title: str = ""
+    heading: str = ""  # of the section that describes it
+    without_row: set = dataclasses.field(default_factory=set)  # names of keys
     lines: dict = None  # {key's name: (attributes, sentence)}
 
     @property
@@ -116,7 +123,7 @@ class Table:
         return sources.anchor(self.title)
 
     def link(self, from_page: str) -> str:
-        return f"[{self.title}]({'' if self.page == from_page else self.page}#{self.anchor})"
+        return f"[{self.title}]({'' if self.page == from_page else self.page}#{sources.anchor(self.heading)})"
 
 
 def read_key(printed: dict) -> Key:
@@ -172,17 +179,18 @@ class KeyTables:
     def _read_page(self, page: str, text: str) -> None:
         shared, used = {}, set()
         for block in BLOCK.finditer(text):
-            own = read_lines(block[4])
+            own = read_lines(NO_ROWS.sub("", block[5]))
             if block[1] == "shared":
                 shared |= own
                 continue
             table, is_in_template = self.find(block[2])
-            table.page, table.title = page, heading_above(block)
+            table.page, table.heading, table.title = page, heading_above(block), block[4] or heading_above(block)
             table.lines = (self.find(block[3])[0].lines if block[3] else {}) | own
             lines, names = shared | table.lines, {key.name for key in table.keys if key.name}
+            table.without_row = names if block[4] else set(re.findall(r"\w+", " ".join(NO_ROWS.findall(block[5]))))
             if missing := names - set(lines):
                 raise Incomplete(f"pages/{page}: {block[2]} has no sentence for {', '.join(sorted(missing))}")
-            if unknown := set(own) - names:
+            if unknown := (set(own) | table.without_row) - names:
                 raise Incomplete(f"pages/{page}: {block[2]} has no key {', '.join(sorted(unknown))}")
             used |= names - set(table.lines)
             for key in table.keys:
@@ -204,7 +212,7 @@ class KeyTables:
 
     def _common(self, page: str, line: re.Match) -> Table:
         keys = {key.name: key for key in self.find(line[1])[0].keys}
-        return Table([keys[name] for name in line[2].split()], page, heading_above(line))
+        return Table([keys[name] for name in line[2].split()], page, heading_above(line), heading_above(line))
 
     def _cells(self, page: str, key: Key) -> tuple:
         kind = TYPES[key.type][0] if key.table is None else NESTED_TYPES[key.type][0].format(self.tables[key.table].link(page))
@@ -219,7 +227,7 @@ class KeyTables:
 
     def _rows(self, page: str, table: Table) -> dict:
         """{first cell: the others}"""
-        cells = {key.name: self._cells(page, key) for key in table.keys if key.name}
+        cells = {key.name: self._cells(page, key) for key in table.keys if key.name and key.name not in table.without_row}
         files = {name + "_file" for name in cells if cells.get(name + "_file") == ("string", "", f"File to read `{name}` from.")}
         return {f"`{name}` or `{name}_file`" if name + "_file" in files else f"`{name}`": its
                 for name, its in cells.items() if name not in files}

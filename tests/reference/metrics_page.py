@@ -1,74 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """The metric families that the two servers register with every feature enabled (families.c)."""
+import fnmatch
 import json
 import re
 
 import certificates
+from flags_page import listing
 from harness import World, free_port
 from kubernetes_api import Api
 from sources import implied_type
 
 RULES = json.dumps({"groups": [{"name": "g", "rules": [{"alert": "A", "expr": "up"}, {"record": "r", "expr": "up"}]}]})
-# {pattern: description}. The families that match share a row, since their names say how they differ. Some have no help text.
+# {pattern: description}. The families that match share a row, since their names say how they differ.
 SHARED_ROWS = {
-    "alertmanager_cluster_messages_(received|sent).*": "Gossip messages, and their size in bytes.",
-    "alertmanager_cluster_peers_.*": "Peers that joined, left, or updated their metadata.",
-    "alertmanager_cluster_reconnections_.*": "Failed and successful reconnections to failed peers.",
-    "alertmanager_cluster_refresh_join_.*": "Failed and successful joins after the peers' names were looked up again.",
-    "alertmanager_cluster_messages_(pruned_total|queued)": "Messages in the queue of gossip. Pruned ones were dropped.",
-    "alertmanager_http_(concurrency_.*|requests_in_flight)": "GET requests. Those beyond the limit are rejected.",
-    "alertmanager_silences_query_silences_.*": "Silences evaluated, or skipped by the index or the cache.",
-    "alertmanager_http_(request_duration|response_size)_.*": "HTTP requests that were served.",
-    "alertmanager_(integrations|receivers)": "Receivers that some route names, and their integrations.",
-    "alertmanager_(nflog|silences)_maintenance_.*": "Rounds of maintenance.",
-    "alertmanager_(nflog|silences)_quer(ies|y_duration|y_errors)_.*": "Queries. One that finds nothing counts as an error.",
-    "alertmanager_(nflog|silences)_snapshot_.*": "Time to write a snapshot, and size of the last one.",
-    "alertmanager_notification_(latency|requests)_.*": "Attempts to deliver a notification.",
-    "alertmanager_oversized?_gossip_message_.*": "Deliveries of messages too large for a packet.",
-    "alertmanager_silences_(.*_index|state)_size": "Silences in each index, and in the replicated state.",
-    "alertmanager_tls_transport_(packet|stream)_.*": "Gossip over TLS.",
-    "process_(cpu_cores_available|memory_limit_bytes)": "What the process may use.",
-    "process_(cpu_cores_host|memory_host_bytes)": "What the machine has.",
-    "process_(cpu_cores_cgroup_quota|memory_cgroup_bytes)": "The cgroup's limits, or -1 without a limit.",
-    "process_cgroup_cpu_throttled_seconds_total": "Time in which the cgroup's CPU quota has stopped its tasks.",
-    "process_cpu_seconds_(system|user)_total": "CPU time by mode.",
-    "process_io_(read|writ).*": "I/O by system calls.",
-    "process_io_storage_.*": "I/O that reached the storage.",
-    "process_m.*_pagefaults_total": "Page faults that read from storage (major) or memory (minor).",
-    "process_network_.*": "Network traffic.",
-    "process_num_threads": "Threads.",
-    "process_pressure_.*": "Time in which all (stalled) or some (waiting) tasks of the cgroup waited for the resource.",
-    "process_.*_memory_(anon|file|peak|shared)_bytes": "Anonymous, file-mapped, shared and peak memory.",
-    "process_(cpu_seconds_total|.*_fds|.*_memory(_max)?_bytes|start_time_seconds)": "Prometheus' standard process metrics.",
     "tocsin_acknowledgements_.*": "Alerts whose acknowledgement was made, or undone, by requests to this peer.",
-    "tocsin_cluster_catch_ups_.*": "Requests for the state of the peers ahead, before notifying. Incomplete ones timed out.",
-    "tocsin_cluster_replication_full_state.*": "Full states that are due or sent to Tocsin peers, apart from push/pull.",
-    "tocsin_cluster_replication_lag_.*": "Size and greatest age of the updates that a peer has not acknowledged.",
-    "tocsin_cluster_replication_queries_.*": "Queries to the peers. Incomplete ones timed out.",
     "tocsin_datasource_quer.*": "Queries. Pending ones are queued or in flight.",
-    "tocsin_history_events_(queued|written_total)": "This peer's events for the history.",
-    "tocsin_http_connections.*": "Connections of clients. Idle ones are displaced by new ones.",
-    "tocsin_notifier_read.*": "Requests for the notifier's active alerts.",
     "tocsin_remotewrite_disk(_limit)?_bytes": "Size of the target's queue. At the limit, its oldest samples are dropped.",
     "tocsin_remotewrite_(dropped|pending|sent)_rows.*": "Samples for the target. They count as sent once it accepts them.",
-    "tocsin_state_(alerts|alerts_dropped|file_bytes)": "The last state file. Dropped alerts did not fit into it.",
-    "tocsin_state_write.*": "Writes of the state file.",
     "tocsin_trouble.*": "Current health problems, and when each began.",
-    "vm_app_.*": "This process.",
-    "vm_(available_.*|os_info)": "This machine.",
-    "vm_http_request.*": "HTTP requests. Errors are those that were rejected.",
-    "vm_promscrape_discovery_consul_.*": "Watched services of Consul.",
-    "vm_promscrape_discovery_re.*": "Requests to discovery servers, and their immediate retries.",
-    "vm_tcplistener_(accepts_total|conns)": "Accepted and open connections.",
-    "vmalert_alerts_(firing|pending)": "The rule's alerts.",
-    "vmalert_alerts_sen(d_errors|t)_total": "Alerts for the notifier.",
-    "(alertmanager|vmalert)_config_last_reload_success.*": "When a load last succeeded, and whether the latest did.",
-    "vmalert_config_last_reload_(errors_)?total": "Failed and requested reloads.",
-    "vmalert_execution_.*": "Evaluations of rules.",
-    "vmalert_iteration_(.*_seconds|total)": "Evaluations of the group.",
-    "vmalert_remotewrite_.*_duration_.*": "Time spent on writing, per batch and in total, retries included.",
-    "vmalert_remotewrite_queue_.*": "The queue, in series.",
-    "vmalert_remotewrite_sent_.*": "Compressed bytes and series that were written, per batch and in total.",
 }
 # The end of a help text that the family's name or labels say already.
 SAID_BY_NAME = re.compile(r", (in (Unix )?seconds|in bytes|by (state|status|outcome|reason|integration( and reason)?))(?=\.?$)")
@@ -105,10 +54,19 @@ def families() -> dict:
     return found
 
 
+def label_names(labels: str) -> list:
+    return sorted(label.partition("=")[0] for label in labels.split(",") if label)
+
+
+def all_metrics(found: dict) -> set:
+    """The lines of interface.txt."""
+    return {" ".join(["metric", name, kind.replace("histogram (vmrange)", "vmrange histogram"), *label_names(labels)])
+            for its in found.values() for name, (kind, labels, _) in its.items()}
+
+
 def signature(name: str, kind: str, labels: str) -> str:
     """The name, its labels, and its type unless the name implies it."""
-    names = ", ".join(sorted(label.partition("=")[0] for label in labels.split(",")))
-    kind = kind.replace("histogram (vmrange)", "vmrange histogram")
+    names = ", ".join(label_names(labels))
     return f"`{name}`" + (f" {{{names}}}" if names else "") + ("" if kind == implied_type(name) else f" ({kind})")
 
 
@@ -124,10 +82,13 @@ def table(found: dict) -> str:
     return "\n".join(["| Metric | Description |", "| --- | --- |", *lines])
 
 
-def sections() -> dict:
-    """{"alertmanager", "vmalert" or "both": its table}"""
-    found = families()
+def section(found: dict, program: str, only_named: list) -> str:
+    """The families of "alertmanager", "vmalert" or "both". Upstream's, and those that match `only_named`, get no row."""
     shared = found["alertmanager"].keys() & found["vmalert"].keys()
-    both = {name: found["alertmanager"][name] for name in shared if found["alertmanager"][name][:2] == found["vmalert"][name][:2]}
-    own = {program: {name: its[name] for name in its.keys() - both.keys()} for program, its in found.items()}
-    return {name: table(its) for name, its in (own | {"both": both}).items()}
+    its = {name: family for name, family in found["vmalert" if program == "both" else program].items()
+           if (name in shared) == (program == "both")}
+    own = {name for name in its if name.startswith("tocsin_")}
+    named = {name for pattern in only_named for name in fnmatch.filter(own, pattern)}
+    lists = {"For debugging": named, "As upstream": {name for name in its.keys() - own if name.startswith(program + "_")}}
+    return "\n\n".join([table({name: its[name] for name in own - named}),
+                        *(f"{title}: {listing(sorted(names))}." for title, names in lists.items() if names)])

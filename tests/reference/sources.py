@@ -7,11 +7,17 @@ import textwrap
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 REFERENCE = ROOT / "docs" / "reference"
+INTERFACE = "tests/reference/interface.txt"  # every flag and metric of the programs
 SECONDS = {"MS": 0.001, "SECONDS": 1, "MINUTES": 60, "HOURS": 3600, "DAYS": 86400}
 
 
 def read(path: str) -> str:
     return (ROOT / path).read_text(encoding="utf-8")
+
+
+def interface(kind: str) -> list:
+    """The words of each line about a "flag" or a "metric", without the first."""
+    return [words[1:] for words in map(str.split, read(INTERFACE).splitlines()) if words[0] == kind]
 
 
 def anchor(title: str) -> str:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Every flag of the reference is named in a test of behaviour, or is listed as having no effect.
+"""Every flag in the programs' help is named in a test of behaviour, or is listed as having no effect.
 
 This is a search for text, which notices a new flag without a test. It cannot see whether the test depends on the flag: to
 find that out, run the test without it. Nor does it see hidden flags, or tell apart commands whose flags have the same name.
@@ -8,9 +8,8 @@ import fnmatch
 import re
 import unittest
 
-from sources import ROOT, read
+from sources import ROOT, interface, read
 from test_flags_clients import URL_FLAGS
-from test_released import flags
 
 # Left out: tests of the flag parsers, and recorders and interop tests, which pass flags to upstream's programs.
 BEHAVIOUR = ["e2e/harness.py", "e2e/test_*.py", "sim/vmalert*/*.c", "sim/builtin_alerts/*.[ch]", "golden/cases/am-amtool.json",
@@ -34,7 +33,7 @@ class FlagsUsed(unittest.TestCase):
     def test_every_flag_is_used_or_exempt(self):
         text, exempt = text_of_tests(), exemptions()
         used = set(re.findall(r"""["' ]--?(?:no-)?([\w.-]+)""", text))
-        listed = [(program, flag) for _, program, *_, flag in map(str.split, flags(read("docs/reference/flags.md")))]
+        listed = [(program, flag) for program, *_, flag in interface("flag")]
         self.assertEqual({program for program, _ in listed}, {"alertmanager", "amtool", "vmalert", "vmalert-tool"})
 
         def is_used(flag):

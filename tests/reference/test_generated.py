@@ -7,7 +7,6 @@ import unittest
 import generate
 import sources
 from key_tables import Incomplete
-from test_released import metrics
 
 # Strings that look like the name of a metric family, and are not.
 NOT_FAMILIES = {"tocsin_datasource", "tocsin_deferred", "tocsin_recovery_threshold", "tocsin_recovery_value",
@@ -30,8 +29,8 @@ def metric_names(text: str) -> set:
 class Generated(unittest.TestCase):
     def test_committed_files_are_current(self):
         for name, text in generate.files().items():
-            if difference := "".join(difflib.unified_diff(page(name).splitlines(True), text.splitlines(True), n=0)):
-                self.fail(f"docs/reference/{name} is stale; run: {generate.COMMAND}\n{difference[:2000]}")
+            if difference := "".join(difflib.unified_diff(sources.read(name).splitlines(True), text.splitlines(True), n=0)):
+                self.fail(f"{name} is stale; run: {generate.COMMAND}\n{difference[:2000]}")
 
     def test_keys_and_sentences_must_match(self):
         pages = generate.read_pages()
@@ -47,21 +46,25 @@ class Generated(unittest.TestCase):
 
     def test_every_key_is_named_in_its_section(self):
         for table in generate.key_tables(generate.read_pages()).tables:
-            section = re.search(rf"^#+ {re.escape(table.title)}\n((?:(?!##).*\n)*)", page(table.page), re.MULTILINE)[1]
-            named = "".join(re.findall(r"^\| `[^|]*(?=(?:\|.*){3})|^As in .*", section, re.MULTILINE))  # three cells or more
-            self.assertCountEqual(re.findall(r"`(\w+)`", named), [key.name for key in table.keys if key.name], table.title)
+            section = re.search(rf"^#+ {re.escape(table.heading)}\n((?:(?!##).*\n)*)", page(table.page), re.MULTILINE)[1]
+            self.assertEqual(table.without_row - set(re.findall(r"`(\w+)`", section)), set(), table.title)
+            if table.title == table.heading:
+                rows = "".join(re.findall(r"^\| `[^|]*(?=(?:\|.*){3})|^As in .*", section, re.MULTILINE))  # three cells or more
+                keys = {key.name for key in table.keys if key.name} - table.without_row
+                self.assertCountEqual(re.findall(r"`(\w+)`", rows), keys, table.title)
 
     def test_every_metric_is_listed(self):
         declared = set().union(*map(metric_names, sources.product().values())) - NOT_FAMILIES
         self.assertGreater(len(declared), 200)
-        listed = {line.split()[1] for line in metrics(page("metrics.md"))}
+        listed = {name for name, *_ in sources.interface("metric")}
         self.assertEqual(declared - listed, set(), "enable their feature in metrics_page.py")
 
     def test_every_flag_is_listed(self):
         declared = {name for text in sources.product().values()
                     for name in re.findall(r'[({](?:\.name = )?"([\w.-]+)",\s+(?:\.type = )?FLAG_[A-Z]+,', text)}
         self.assertGreater(len(declared), 150)
-        listed = set(re.findall(r"[` ]--?(?:\[no-\]|no-)?([\w.-]*\w)", page("flags.md")))
+        listed = {flag.lstrip("-") for *_, flag in sources.interface("flag")}
+        listed |= set(re.findall(r"`--?(?:no-)?([\w.-]*\w)", page("flags.md")))  # It names the flags that the help hides.
         self.assertEqual(declared - listed, set())
 
     def test_links_lead_somewhere(self):

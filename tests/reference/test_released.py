@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """The flags, routes, metrics and exit codes of every release since 0.5.0 still exist.
 
-released.txt has the names that each release has added to its reference. The other tests of this directory compare today's
-reference with the programs. `test_released.py --record VERSION [COMMIT]` appends a release.
+released.txt has the names that each release has added. The other tests of this directory compare today's interface.txt and
+OpenAPI files with the programs. `test_released.py --record VERSION [COMMIT]` appends a release.
 """
 import os
 import pathlib
-import re
 import subprocess
 import sys
 import tempfile
@@ -14,7 +13,7 @@ import unittest
 
 import yaml
 
-from sources import implied_type
+from sources import INTERFACE
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RELEASED = ROOT / "tests/reference/released.txt"
@@ -49,30 +48,15 @@ EXIT_CODES = {
 }
 
 
-def flags(page):
-    command = None
-    for line in page.splitlines():
-        if heading := re.match(r"#+ ((?:alertmanager|amtool|vmalert).*)", line):
-            command = heading[1]
-        elif line.startswith("| `-"):
-            first_cell = re.sub(r"=[^`]*|\[no-]", "", line.split(" | ")[0])
-            yield from (f"flag {command} {name}" for name in re.findall(r"[` ](-[\w.-]+)", first_cell))
-
-
-def metrics(page):
-    first_cells = "".join(re.findall(r"(?m)^\| `[^|]*", page))
-    for name, labels, kind in re.findall(r"`(\w+)`(?: \{(.*?)})?(?: \((.*?)\))?", first_cells):
-        yield " ".join(["metric", name, kind or implied_type(name), *sorted(re.findall(r"\w+", labels))])
-
-
 def routes(program, openapi):
     for path, methods in yaml.safe_load(openapi)["paths"].items():
         yield from (f"route {program} {method} {path}" for method in methods if method != "parameters")
 
 
 def names(read):
-    return {*flags(read("flags.md")), *metrics(read("metrics.md")),
-            *(route for program in ("alertmanager", "vmalert") for route in routes(program, read(f"openapi/{program}.yaml")))}
+    specifications = {program: read(f"docs/reference/openapi/{program}.yaml") for program in ("alertmanager", "vmalert")}
+    return {*(line for line in read(INTERFACE).splitlines() if not line.startswith("#")),
+            *(route for program, text in specifications.items() for route in routes(program, text))}
 
 
 def released():
@@ -80,14 +64,14 @@ def released():
 
 
 def record(version, commit="HEAD"):
-    added = names(lambda name: subprocess.check_output(["git", "show", f"{commit}:docs/reference/{name}"], cwd=ROOT, text=True))
+    added = names(lambda name: subprocess.check_output(["git", "show", f"{commit}:{name}"], cwd=ROOT, text=True))
     RELEASED.write_text("\n".join([f"{RELEASED.read_text()}# {version}", *sorted(added - released()), ""]))
 
 
 class Released(unittest.TestCase):
     def test_names_remain(self):
         self.assertEqual({name.split()[0] for name in released()}, {"flag", "metric", "route"})
-        self.assertEqual(released() - names(lambda name: (ROOT / "docs/reference" / name).read_text()), set())
+        self.assertEqual(released() - names(lambda name: (ROOT / name).read_text()), set())
 
     def test_exit_codes_remain(self):
         programs = pathlib.Path(os.environ["TOCSIN_BIN"]).resolve()
