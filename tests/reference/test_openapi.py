@@ -103,8 +103,9 @@ class OpenApi(unittest.TestCase):
     def test_decision_values(self):
         declared = re.findall(r'\[DECISION_\w+\] = "(.*)"', sources.read("notify/delivery/decisions.c"))
         schemas = Api("alertmanager").spec["components"]["schemas"]
-        self.assertEqual(schemas["Decision"]["properties"]["decision"]["enum"], declared)
-        self.assertEqual([value for value in declared if f"| `{value}` |" not in API_PAGE], [])
+        decision = schemas["Decision"]["properties"]["decision"]
+        self.assertEqual(decision["enum"], declared)
+        self.assertEqual([value for value in declared if f"- `{value}`: " not in decision["description"]], [])
 
     def test_responses_of_alertmanager(self):
         sink = self.world.sink()

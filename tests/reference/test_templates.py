@@ -15,7 +15,7 @@ INTERNAL = {"routeLabelsRendered", "AlertTplData"}  # a hidden field, and the st
 
 def examples(section: str) -> list:
     rows = re.findall(r"^\|.* \| `(\{\{.*)` \| `(.*)` \|$", section + BOTH, re.MULTILINE)
-    assert len(rows) == len(re.findall(r"^\| `", section + BOTH, re.MULTILINE)), "a row has no example"
+    assert len(rows) == len(re.findall(r"^\| `(?:.* \| ){3}", section + BOTH, re.MULTILINE)), "a row of four cells has no example"
     return [(text.replace("\\|", "|"), result) for text, result in rows]
 
 

@@ -172,6 +172,11 @@ paths:
     get:
       operationId: getWhy
       summary: Say who was notified of the matching alerts, and why the others were not (Tocsin only)
+      description: >
+        Each alert gets one answer for every integration that it is routed to. A muted route is left out while another route
+        notifies the same receiver. If more than 20 of this peer's alerts match, the response has the 20 with the worst first
+        answers. An alert whose reason is already listed gives its place to one with another reason. The request waits up to 2 s
+        for the peers' failures, and names the peers that have not responded. Up to 16 such requests run at once.
       parameters: [{$ref: '#/components/parameters/filter'}, {$ref: '#/components/parameters/fingerprint'}, {$ref: '#/components/parameters/receiver'}, {$ref: '#/components/parameters/places'}]
       responses:
         '200': {description: The answers., content: {application/json: {schema: {$ref: '#/components/schemas/Why'}}}}
@@ -694,7 +699,21 @@ components:
         route: {type: string, description: The route's ID.}
         receiver: {type: string}
         integration: {type: string, description: 'Kind and index, such as webhook[0]. Absent if the receiver has none.'}
-        state: {type: string, enum: [failing, waiting, scheduled, suppressed, sent, unneeded]}
+        state:
+          type: string
+          enum: [failing, waiting, scheduled, suppressed, sent, unneeded]
+          description: |
+            From worst to best:
+
+            - `failing`: The latest attempt for the alert's group failed, on any peer. Time: `since`.
+            - `waiting`: The integration has not yet been notified that the alert fires, or that it has resolved. Time: `until`
+              this peer's next flush; absent once a flush has seen the change.
+            - `scheduled`: An escalation or a fallback is not due yet. Time: `until` it is due.
+            - `suppressed`: A silence, an inhibiting alert or a time interval suppresses the alert. Time: `until` both the
+              silences and the time intervals have ended; absent if the alert is inhibited, or no end is found within 35 days.
+            - `sent`: The integration's latest notification had the alert. Time: `notifiedAt`.
+            - `unneeded`: The alert has resolved, an acknowledgement withholds the escalation, the fallback is not needed, or
+              the receiver has no integrations. Time: `until` the acknowledgement ends.
         summary: {type: string, description: The state in words. They may change.}
         detail: {type: string, description: The cause or the error in words. They may change.}
         silencedBy: {type: string, description: ID of the silence that ends last.}
@@ -720,12 +739,29 @@ components:
         decision:
           type: string
           enum: [told, told by another member, nothing new, end not wanted, muted, failed, waits for the cluster, waits for its turn, waits for another member, waits for the rate limit, waits for an answer, waits to escalate, waits to fall back]
-          description: The value told means notified, end means resolved notification, and member means peer. api.md defines each value.
+          description: |
+            The value told means notified, end means resolved notification, and member means peer.
+
+            - `told`: The integration accepted a notification from this peer.
+            - `told by another member`: Another peer sent the notification.
+            - `nothing new`: The group has not changed, and `repeat_interval` has not passed or an acknowledgement withholds the
+              repeat.
+            - `end not wanted`: Only resolved alerts were left to notify, and `send_resolved` is false.
+            - `muted`: Silences, inhibition or time intervals suppressed the notification.
+            - `failed`: The last attempt failed.
+            - `waits for the cluster`: The cluster has not settled since this peer started.
+            - `waits for its turn`: Peers with a lower position go first.
+            - `waits for another member`: Another peer is sending the notification.
+            - `waits for the rate limit`: The notification is queued because of the destination's rate limit.
+            - `waits for an answer`: The integration has not responded to an earlier notification.
+            - `waits to escalate`: The escalation is not due yet. The field `firing` counts the unacknowledged alerts.
+            - `waits to fall back`: The primary receiver has not accepted some alerts, but `fallback.after` has not passed yet.
+              The field `firing` counts them.
         meaning: {type: string, description: Explanation for people; its wording may change.}
         at: {type: string, format: date-time, description: When it was last made.}
         since: {type: string, format: date-time, description: When it was first made.}
         times: {type: integer, description: How often it was made in a row.}
-        reason: {type: string, description: 'Why a notification was due, as notification_reason in the webhook payload.'}
+        reason: {type: string, description: 'Why a notification was due, as notification_reason in the webhook payload. An early repeat has the reason reminder, alerts returned or last notification was reduced.'}
         member: {type: string, description: Name of the peer that decided.}
         firing: {type: integer, description: Number of firing alerts.}
         resolved: {type: integer, description: Number of resolved alerts.}
@@ -924,7 +960,7 @@ components:
       required: [kind, name, meaning]
       properties:
         kind: {type: string, enum: [receiver, state, loss, peer, memory, configuration, file, internal, safe_mode, sender, web_config, sharing, access]}
-        name: {type: string, description: 'The failing integration, state file, peer, alert name, configuration file, source line or data directory.'}
+        name: {type: string, description: 'The failing integration, state file, peer, alert name, configuration file, source line or data directory. For the kinds state and loss it is nflog, silences, alerts, acks, ledger, waits or history. For sender it is clock, for sharing alerts, and for access the file or the caller.'}
         since: {type: string, format: date-time}
         meaning: {type: string, description: 'Effect on notifications, for people; its wording may change.'}
         error: {type: string}
