@@ -11,8 +11,9 @@ The path leads from a file to the table. A table whose keys are merged into its 
 its first key. `like` takes the lines for missing keys from an earlier block, and a block `@shared`, which prints
 nothing, has lines for all later blocks of its page.
 
-A row is printed once. A line `@common PATH KEY...` prints those rows of a table under its own heading. The page's tables only
-name a key whose row is there, or in the table that they are `like`. A key `x_file` shares the row of `x`.
+A row is printed once. A line `@common PATH KEY...` prints those rows of a table under its own heading, and says which of the
+page's tables have them. A table only names a key whose row is in the table that it is `like`.
+A key `x_file` shares the row of `x`.
 
 The keys after `-` get no row, and their sentences appear only in the JSON Schema. The section's text must name them instead.
 A table with `as` has no rows and no heading of its own, so the text must name all its keys.
@@ -202,13 +203,31 @@ class KeyTables:
     # ---- Markdown ------------------------------------------------------------------------------
 
     def expand(self, page: str, text: str) -> str:
-        common = [self._common(page, line) for line in COMMON.finditer(text)]
+        common = {}
+        for line in COMMON.finditer(text):
+            common |= self._rows(page, self._common(page, line))
 
         def expand_block(block: re.Match) -> str:
-            like = [self.find(block[3])[0]] if block[3] else []
-            return self._markdown(page, self.find(block[2])[0], common + like) if block[2] else ""
+            like = self.find(block[3])[0] if block[3] else None
+            return self._markdown(page, self.find(block[2])[0], common, like) if block[2] else ""
 
-        return COMMON.sub(lambda line: self._markdown(page, self._common(page, line), []), BLOCK.sub(expand_block, text))
+        def expand_common(line: re.Match) -> str:
+            return markdown_table(self._rows(page, self._common(page, line))) + self._who_has(page, line[2].split(), common)
+
+        return COMMON.sub(expand_common, BLOCK.sub(expand_block, text))
+
+    def _who_has(self, page: str, names: list, common: dict) -> str:
+        """A sentence for each common key that some table with common rows lacks."""
+        users = [table for table in self.tables if table.page == page and self._rows(page, table).items() & common.items()]
+        sentences = []
+        for name in names:
+            having = {table.title for table in users if any(key.name == name for key in table.keys)}
+            lacking = {table.title for table in users} - having
+            if len(lacking) > len(having):
+                sentences.append(f"- `{name}` exists only in {', '.join(sorted(having))}.\n")
+            elif lacking:
+                sentences.append(f"- `{name}` does not exist in {', '.join(sorted(lacking))}.\n")
+        return "".join(sentences) + "\n" if sentences else ""
 
     def _common(self, page: str, line: re.Match) -> Table:
         keys = {key.name: key for key in self.find(line[1])[0].keys}
@@ -232,12 +251,11 @@ class KeyTables:
         return {f"`{name}` or `{name}_file`" if name + "_file" in files else f"`{name}`": its
                 for name, its in cells.items() if name not in files}
 
-    def _markdown(self, page: str, table: Table, printed_elsewhere: list) -> str:
-        rows, notes = self._rows(page, table), ""
-        for other in printed_elsewhere:
-            if same := [name for name, cells in self._rows(page, other).items() if rows.get(name) == cells]:
-                rows = {name: cells for name, cells in rows.items() if name not in same}
-                notes += f"As in {other.link(page)}: {', '.join(same)}.\n\n"
+    def _markdown(self, page: str, table: Table, common: dict, like: Table | None) -> str:
+        rows, notes = {name: cells for name, cells in self._rows(page, table).items() if common.get(name) != cells}, ""
+        if like and (same := [name for name, cells in self._rows(page, like).items() if rows.get(name) == cells]):
+            rows = {name: cells for name, cells in rows.items() if name not in same}
+            notes = f"As in {like.link(page)}: {', '.join(same)}.\n\n"
         notes += "".join(f"It also takes the keys of {self.tables[key.table].link(page)}.\n\n"
                          for key in table.keys if not key.name)
         return (markdown_table(rows) if rows else "") + notes

@@ -6,7 +6,7 @@ import unittest
 
 import generate
 import sources
-from key_tables import Incomplete
+from key_tables import COMMON, Incomplete
 
 # Strings that look like the name of a metric family, and are not.
 NOT_FAMILIES = {"tocsin_datasource", "tocsin_deferred", "tocsin_recovery_threshold", "tocsin_recovery_value",
@@ -45,13 +45,15 @@ class Generated(unittest.TestCase):
         self.assertEqual(len(generate.key_tables(generate.read_pages()).tables), declared, "add the file to ROOTS in keys.c")
 
     def test_every_key_is_named_in_its_section(self):
-        for table in generate.key_tables(generate.read_pages()).tables:
+        pages = generate.read_pages()
+        for table in generate.key_tables(pages).tables:
             section = re.search(rf"^#+ {re.escape(table.heading)}\n((?:(?!##).*\n)*)", page(table.page), re.MULTILINE)[1]
             self.assertEqual(table.without_row - set(re.findall(r"`(\w+)`", section)), set(), table.title)
             if table.title == table.heading:
                 rows = "".join(re.findall(r"^\| `[^|]*(?=(?:\|.*){3})|^As in .*", section, re.MULTILINE))  # three cells or more
-                keys = {key.name for key in table.keys if key.name} - table.without_row
-                self.assertCountEqual(re.findall(r"`(\w+)`", rows), keys, table.title)
+                common = {name for _, names in COMMON.findall(pages[table.page]) for name in names.split()}
+                keys = {key.name for key in table.keys if key.name} - table.without_row - common
+                self.assertCountEqual([name for name in re.findall(r"`(\w+)`", rows) if name not in common], keys, table.title)
 
     def test_every_metric_is_listed(self):
         declared = set().union(*map(metric_names, sources.product().values())) - NOT_FAMILIES

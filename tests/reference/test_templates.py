@@ -28,7 +28,7 @@ class Templates(unittest.TestCase):
                               ("rules/templates/tplfuncs.c", RULES), ("rules/templates/tpldata.c", RULES),
                               ("base/text/gotpl/gotpl_funcs.c", BOTH)):
             declared = set(re.findall(r'(?:NAME\("|\{\{ \$)(\w+)(?:"\)| :=)', sources.read(path))) - INTERNAL
-            spans = " ".join(span for span in re.findall(r"`([^`\n]+)`", section) if "{{" not in span)
+            spans = " ".join(span for span in re.findall(r"`([^`\n]+)`", section + BOTH) if "{{" not in span)
             self.assertGreater(len(declared), 10, path)
             self.assertEqual(declared - set(re.findall(r"\w+", spans)), set(), path)
 
