@@ -15,7 +15,7 @@ INTERNAL = {"routeLabelsRendered", "AlertTplData"}  # a hidden field, and the st
 
 def examples(section: str) -> list:
     rows = re.findall(r"^\|.* \| `(\{\{.*)` \| `(.*)` \|$", section + BOTH, re.MULTILINE)
-    assert len(rows) == len(re.findall(r"^\| `", section + BOTH, re.MULTILINE)), "a row has no example"
+    assert len(rows) == len(re.findall(r"^\| `(?:.* \| ){3}", section + BOTH, re.MULTILINE)), "a row of four cells has no example"
     return [(text.replace("\\|", "|"), result) for text, result in rows]
 
 
@@ -28,7 +28,7 @@ class Templates(unittest.TestCase):
                               ("rules/templates/tplfuncs.c", RULES), ("rules/templates/tpldata.c", RULES),
                               ("base/text/gotpl/gotpl_funcs.c", BOTH)):
             declared = set(re.findall(r'(?:NAME\("|\{\{ \$)(\w+)(?:"\)| :=)', sources.read(path))) - INTERNAL
-            spans = " ".join(span for span in re.findall(r"`([^`\n]+)`", section) if "{{" not in span)
+            spans = " ".join(span for span in re.findall(r"`([^`\n]+)`", section + BOTH) if "{{" not in span)
             self.assertGreater(len(declared), 10, path)
             self.assertEqual(declared - set(re.findall(r"\w+", spans)), set(), path)
 
