@@ -66,6 +66,8 @@ struct metric_row {
 };
 // Fills in the next row, or returns false at the end.
 typedef bool metric_rows_fn(void *owner, const void *what, struct metric_row *row);
+// Up to METRIC_SIBLINGS_MAX families may have the same reader and owner. They are siblings.
+#define METRIC_SIBLINGS_MAX 8
 void metric_read_rows(struct metric_family *f, metric_rows_fn *fn, void *owner, const void *what);
 
 // Shorthands for families without labels.
@@ -112,7 +114,7 @@ struct exposition {
     bool is_vm, is_open, with_metadata;
     const char *family; // the name of the current family; NULL before the start
     size_t put_count;   // the children or rows of that family already written
-    struct metric_row row;
+    struct metric_row rows[METRIC_SIBLINGS_MAX]; // that family's, and its later siblings'
 };
 // Appends series until `out` has at least `full` bytes. Returns false when the exposition is done.
 bool exposition_put(struct exposition *e, size_t full, struct buf *out);

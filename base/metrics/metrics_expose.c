@@ -307,7 +307,7 @@ static bool put_next(struct exposition *e, const struct writer *w, struct metric
         put_open_vmranges(*w, f);
         return false;
     }
-    if (f->read_row ? !f->read_row(f->rows_owner, f->rows_what, &e->row)
+    if (f->read_row ? !f->read_row(f->rows_owner, f->rows_what, &e->rows[0])
                     : e->put_count >= f->children.count)
         return false;
     if (e->put_count == 0 && e->is_open)
@@ -315,11 +315,66 @@ static bool put_next(struct exposition *e, const struct writer *w, struct metric
     else if (e->put_count == 0 && e->with_metadata)
         put_metadata(w, f);
     if (f->read_row)
-        put_line(w, f, e->row.values, "", e->row.value);
+        put_line(w, f, e->rows[0].values, "", e->rows[0].value);
     else
         put_child(w, f, f->sorted[e->put_count]);
     e->put_count++;
     return true;
+}
+
+// ---- siblings ------------------------------------------------------------------------------
+// A rule has five series with the same labels, of which its ID is random. gzip finds equal text
+// only within 32 KiB, so a scrape is less than half as large if these series stand together. Only
+// VictoriaMetrics' format without metadata allows that.
+
+struct siblings {
+    struct metric_family *items[METRIC_SIBLINGS_MAX];
+    size_t count;
+};
+
+// Returns the siblings of a family that has a row reader, itself included, sorted by name.
+static struct siblings siblings_of(const struct metrics *m, const struct metric_family *f)
+{
+    struct siblings all = {0};
+    for (size_t i = 0; i < m->families.count; i++) {
+        struct metric_family *other = m->families.items[i];
+        if (other->read_row != f->read_row || other->rows_owner != f->rows_owner)
+            continue;
+        assert(all.count < METRIC_SIBLINGS_MAX);
+        all.items[all.count++] = other;
+    }
+    return all;
+}
+
+// Writes the next row of each sibling. Returns false if none has one left.
+static bool put_next_rows(struct exposition *e, const struct writer *w, const struct siblings *all)
+{
+    bool has_put = false;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct metric_family *f = all->items[i];
+        if (!f->read_row(f->rows_owner, f->rows_what, &e->rows[i]))
+            continue;
+        put_line(w, f, e->rows[i].values, "", e->rows[i].value);
+        has_put = true;
+    }
+    return has_put;
+}
+
+// ---- the whole exposition ------------------------------------------------------------------
+
+// Continues with a family until the output has `full` bytes. Returns false if the family is done.
+static bool put_family(struct exposition *e, const struct writer *w, struct metric_family *f,
+                       size_t full)
+{
+    bool is_interleaved = f->read_row && e->is_vm && !e->with_metadata;
+    const struct siblings all = is_interleaved ? siblings_of(e->metrics, f) : (struct siblings){0};
+    if (is_interleaved && all.items[0] != f) // it has been written with the first sibling
+        return false;
+    while (is_interleaved ? put_next_rows(e, w, &all) : put_next(e, w, f)) {
+        if (w->out->n >= full)
+            return true;
+    }
+    return false;
 }
 
 bool exposition_put(struct exposition *e, size_t full, struct buf *out)
@@ -332,12 +387,10 @@ bool exposition_put(struct exposition *e, size_t full, struct buf *out)
     for (size_t i = e->family ? metrics_position(m, e->family, &is_there) : 0;
          i < m->families.count; i++) {
         e->family = m->families.items[i]->name;
-        while (put_next(e, &w, m->families.items[i])) {
-            if (out->n >= full)
-                return true;
-        }
+        if (put_family(e, &w, m->families.items[i], full))
+            return true;
         e->put_count = 0;
-        e->row = (struct metric_row){0};
+        memset(e->rows, 0, sizeof(e->rows));
     }
     if (e->is_open)
         buf_put(out, S("# EOF\n"));

@@ -223,6 +223,44 @@ static void collectors_run_at_each_exposition(void **state)
     metrics_free(m);
 }
 
+// Yields as many rows as `what` has letters.
+static bool next_letter(UNUSED void *owner, const void *what, struct metric_row *row)
+{
+    const char *letter = (const char *)what + row->at[0];
+    if (*letter == '\0')
+        return false;
+    row->values[0] = str_from(letter, 1);
+    row->value = (double)++row->at[0];
+    return true;
+}
+
+static str exposed_in_pieces(struct exposition e, struct arena *mem)
+{
+    struct buf out = {.mem = mem};
+    while (exposition_put(&e, out.n + 1, &out)) {}
+    return buf_str(&out);
+}
+
+static void siblings_take_turns_unless_they_have_metadata(void **state)
+{
+    (void)state;
+    defer(arena_done) struct arena mem = {0};
+    struct metrics *m = metrics_new();
+    metric_read_rows(metrics_family(m, METRIC_GAUGE, "a", "A.", "x", NULL, 0), next_letter, m,
+                     "pq");
+    metric_set(metrics_gauge(m, "b", "B."), 7);
+    metric_read_rows(metrics_family(m, METRIC_GAUGE, "c", "C.", "x", NULL, 0), next_letter, m,
+                     "pqr");
+    check_str(exposed_in_pieces((struct exposition){.metrics = m, .is_vm = true}, &mem),
+              S("a{x=\"p\"} 1\nc{x=\"p\"} 1\na{x=\"q\"} 2\nc{x=\"q\"} 2\nc{x=\"r\"} 3\nb 7\n"));
+    check_str(
+        exposed_in_pieces((struct exposition){.metrics = m, .is_vm = true, .with_metadata = true},
+                          &mem),
+        S("# HELP a\n# TYPE a gauge\na{x=\"p\"} 1\na{x=\"q\"} 2\n# HELP b\n# TYPE b gauge\nb 7\n"
+          "# HELP c\n# TYPE c gauge\nc{x=\"p\"} 1\nc{x=\"q\"} 2\nc{x=\"r\"} 3\n"));
+    metrics_free(m);
+}
+
 int test_metrics(void);
 int test_metrics(void)
 {
@@ -236,6 +274,7 @@ int test_metrics(void)
         cmocka_unit_test(every_value_lands_in_one_vmrange),
         cmocka_unit_test(vm_summaries_forget),
         cmocka_unit_test(collectors_run_at_each_exposition),
+        cmocka_unit_test(siblings_take_turns_unless_they_have_metadata),
     };
     return run_group("metrics", tests);
 }
