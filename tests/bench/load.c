@@ -115,24 +115,40 @@ static void put_time(struct bytes *b, time_t t)
     bytes_printf(b, "%s", text);
 }
 
-// About 410 bytes: six labels, two annotations.
+// About 1,100 bytes, like an alert of kube-prometheus: twelve labels, and three annotations of
+// which two differ from pod to pod.
 static void put_alert(struct bytes *b, const struct options *o, long id, time_t start, time_t end)
 {
+    uint64_t random = (uint64_t)(id + 1) * 6364136223846793005U;
+    char pod[64];
+    snprintf(pod, sizeof(pod), "checkout-%08x-%05lx", (unsigned)(random >> 32), id);
     bytes_printf(b, "{\"labels\":{");
     if (o->groups)
         bytes_printf(b, "\"group\":\"g%ld\",", id % o->groups);
     bytes_printf(b,
                  "\"alertname\":\"HighErrorRate%ld\",\"cluster\":\"eu-west-1\","
-                 "\"instance\":\"10.%ld.%ld.%ld:9100\",\"job\":\"node-exporter\","
-                 "\"severity\":\"critical\",\"team\":\"storage-%ld\"},\"annotations\":{"
-                 "\"summary\":\"error rate of 10.%ld.%ld.%ld is above 5%%\",\"runbook\":"
-                 "\"https://runbooks.example.org/high-error-rate\"},\"startsAt\":\"",
-                 id % 50, id >> 16 & 255, id >> 8 & 255, id & 255, id % 20, id >> 16 & 255,
-                 id >> 8 & 255, id & 255);
+                 "\"container\":\"checkout\",\"instance\":\"10.%ld.%ld.%ld:9100\","
+                 "\"job\":\"kubernetes-pods\",\"namespace\":\"shop-%ld\","
+                 "\"node\":\"ip-10-0-%ld.eu-west-1.compute.internal\",\"pod\":\"%s\","
+                 "\"prometheus\":\"monitoring/k8s\",\"severity\":\"critical\","
+                 "\"team\":\"storage-%ld\",\"uid\":\"%08x-77b0-4c1d-9a3e-%012lx\"},",
+                 id % 50, id >> 16 & 255, id >> 8 & 255, id & 255, id % 40, id % 200, pod, id % 20,
+                 (unsigned)(random >> 16), id);
+    bytes_printf(b,
+                 "\"annotations\":{\"description\":\"Le pod shop-%ld/%s répond par une erreur à "
+                 "%.2f %% des requêtes depuis plus de quinze minutes. Vérifiez d'abord le dernier "
+                 "déploiement, puis l'état de la base de données et les événements du nœud.\\n"
+                 "Si les paiements échouent aussi, prévenez l'équipe « Caisse ».\","
+                 "\"runbook_url\":\"https://runbooks.example.org/kubernetes/high-error-rate\","
+                 "\"summary\":\"Trop d'erreurs sur %s\"},\"startsAt\":\"",
+                 id % 40, pod, 5 + (double)(random >> 52) / 100, pod);
     put_time(b, start);
     bytes_printf(b, "\",\"endsAt\":\"");
     put_time(b, end);
-    bytes_printf(b, "\",\"generatorURL\":\"http://vmalert.example.org/alert?id=%ld\"}", id);
+    bytes_printf(b,
+                 "\",\"generatorURL\":\"http://vmalert.example.org/vmalert/alert?group_id=%ld"
+                 "&alert_id=%llu\"}",
+                 id % 50, (unsigned long long)random);
 }
 
 static void put_post(struct bytes *b, const struct options *o, const char *path,

@@ -16,7 +16,6 @@ from loads_alertmanager import alertmanager, expect, whole_cpu_of
 from measuring import Trial, load, peak_mb
 
 TEAMS = 10_000
-DESCRIPTION = "The file system on this host has little space left, and will be full within four hours at the present rate. " * 4
 
 
 def amtool_seconds(t: Trial, *arguments: str) -> float:
@@ -110,11 +109,8 @@ def large_group(t: Trial) -> None:
     telegram = {"api_url": sink.url("chat"), "bot_token": "1:a", "chat_id": 1}
     am = alertmanager(t, json.dumps({"route": {"receiver": "chat", "group_by": ["alertname"], "group_wait": "8s"},
                                      "receivers": [{"name": "chat", "telegram_configs": [telegram]}]})).start()
-    labels = {f"label{i}": f"the-value-of-label-{i}" for i in range(12)}
     for first in range(0, 5_000, 500):
-        am.post_alerts([{"labels": {"alertname": "DiskFull", "instance": f"host-{i}", **labels},
-                         "annotations": {"summary": f"The disk of host-{i} fills up", "description": DESCRIPTION}}
-                        for i in range(first, first + 500)])
+        am.post_alerts([sites.pod_alert(number) for number in range(first, first + 500)])
     cpu = whole_cpu_of([am], lambda: wait_for("the message", lambda: sink.messages, alive=[am]))
     t.add("CPU for one Telegram message about 5,000 alerts", "s", cpu, ratio_most=0.15)
     t.add("peak memory", "MB", peak_mb(am), ratio_most=1)

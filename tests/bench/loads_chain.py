@@ -69,7 +69,7 @@ def chain(t: Trial) -> None:
         rounds = (source.queries() - queries) / per_round
         cpu = [(cpu_seconds(p) - seconds) / rounds for p, seconds in zip(everyone, before)]
         memory = [memory_mb(p) for p in everyone]
-        t.add("2 vmalerts, 3 peers, 5,000 rules, 20,000 alerts, 1 % changing: CPU per interval", "s", sum(cpu), ratio_most=0.05)
+        t.add("2 vmalerts, 3 peers, 5,000 rules, 20,000 alerts, 1 % changing: CPU per interval", "s", sum(cpu), ratio_most=0.065)
         t.add("CPU of the vmalerts", "s", sum(cpu[:len(vmalerts)]))
         t.add("memory of all five", "MB", sum(memory), ratio_most=0.15)
         t.add("memory of the vmalerts", "MB", sum(memory[:len(vmalerts)]))

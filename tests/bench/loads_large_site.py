@@ -8,6 +8,7 @@ import os
 import pathlib
 import time
 
+import sites
 from datasource import Datasource, vector
 from harness import request, turn_quantile, turns, wait_for
 from loads_alertmanager import alertmanager, cluster_of_three, whole_cpu_of
@@ -80,17 +81,19 @@ def added_receiver(t: Trial) -> None:
             am.kill()
 
 
-@load("alertmanager/edit-with-key")
-def added_receiver_with_key(t: Trial) -> None:
-    """The same with a gossip key, which upstream does not have."""
+@load("alertmanager/first-edit")
+def first_added_receiver(t: Trial) -> None:
+    """The first row of that load, and the same with a gossip key, which upstream does not have."""
     address = Stub(t.world).address
     key = t.world.write("gossip.keys", base64.b64encode(os.urandom(32)).decode())
-    flags = [] if t.peer else [f"--cluster.encryption-key-file={key}"]
-    peers = cluster_of_three(t, teams_config(range(1_000), address), flags=flags)
-    for am in peers:
-        am.post_alerts([{"labels": {"alertname": "Down", "team": str(i)}} for i in range(1_000)])
-    cpu = whole_cpu_of(peers, functools.partial(roll_out, t, peers, teams_config(range(-1, 1_000), address)))
-    t.add("CPU of a peer for the first receiver added to 1,000", "s", cpu / len(peers), ratio_most=0.5)
+    for title, names, flags in ("without", "abc", []), ("with", "def", [f"--cluster.encryption-key-file={key}"]):
+        peers = cluster_of_three(t, teams_config(range(1_000), address), names, flags=[] if t.peer else flags)
+        for am in peers:
+            am.post_alerts([sites.pod_alert(i, team=str(i)) for i in range(1_000)])
+        cpu = whole_cpu_of(peers, functools.partial(roll_out, t, peers, teams_config(range(-1, 1_000), address)))
+        t.add(f"CPU of a peer for the first receiver added to 1,000, {title} a gossip key", "s", cpu / len(peers), ratio_most=0.5)
+        for am in peers:
+            am.kill()
 
 
 @load("alertmanager/overlay", has_peer=False, is_long=True, has_baseline=False)

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Notifications to receivers as they are deployed. Each is about a group of one new alert."""
 
+import contextlib
+import functools
+import http.client
 import json
 import os
 import ssl
@@ -8,20 +11,22 @@ import time
 
 import sites
 from harness import Alertmanager, turn_quantile, turns, wait_for
-from loads_alertmanager import alertmanager, cpu_of, expect, wait_rest
+from loads_alertmanager import alertmanager, cpu_of, expect, wait_rest, whole_cpu_of
 from mail_server import make_certificate
 from measuring import Trial, load, memory_mb, peak_mb
 from receiver import Receiver
 
 NEW_CONNECTIONS = 300
 KEPT_ROUNDS, KEPT_PER_ROUND = 100, 20
+LONE_ROUNDS, LONE_ALERTS, LONE_PAUSE_SECONDS = 20, 5, 0.15
 MANY_RECEIVERS, MANY_GROUPS = 3_000, 5_000
 WAITING_GROUPS, WAITING_SECONDS = 15_000, 10
+NAMES = {"webhook": "webhook", "slack": "Slack notification with default templates"}
 
 
-def start(t: Trial, receiver: Receiver, kind: str = "webhook") -> Alertmanager:
+def start(t: Trial, receiver: Receiver, kind: str = "webhook", group_by: str = "...", wait: str = "0s") -> Alertmanager:
     integration = {"webhook": {"url": receiver.url}, "slack": {"api_url": receiver.url, "channel": "#alerts"}}[kind]
-    return start_with(t, kind, {"route": {"receiver": "team", "group_by": ["..."], "group_wait": "0s"},
+    return start_with(t, kind, {"route": {"receiver": "team", "group_by": [group_by], "group_wait": wait},
                                 "receivers": [{"name": "team", f"{kind}_configs": [integration]}]})
 
 
@@ -43,10 +48,7 @@ def server_tls(t: Trial, tickets: int = 0) -> ssl.SSLContext:
 
 def notify(am: Alertmanager, receiver: Receiver, count: int) -> None:
     first = receiver.count
-    am.post_alerts([{"labels": {"alertname": "HighLatency", "instance": f"10.0.{n // 256}.{n % 256}:9100", "job": "api",
-                                "severity": "page"},
-                     "annotations": {"summary": f"Requests to instance {n} are slow"}}
-                    for n in range(first, first + count)])
+    am.post_alerts([sites.pod_alert(number) for number in range(first, first + count)])
     wait_for("the notifications", lambda: receiver.count >= first + count, every=0.005, alive=[am])
 
 
@@ -87,7 +89,7 @@ def resumed_sessions(t: Trial) -> None:
 def kept_connections(t: Trial) -> None:
     """In rounds so small that both sides keep their connections; the first round opens them, and does not count."""
     tls = server_tls(t)
-    for kind, name in (("webhook", "webhook"), ("slack", "Slack notification with default templates")):
+    for kind, name in NAMES.items():
         with Receiver(tls).running() as receiver:
             am = start(t, receiver, kind)
             notify(am, receiver, KEPT_PER_ROUND)
@@ -95,6 +97,31 @@ def kept_connections(t: Trial) -> None:
             t.add(f"CPU per {name} over HTTPS, kept connections", "µs", cpu, ratio_most=0.3)
     with Receiver(tls).running() as receiver:
         t.add_floor(receiver.url, KEPT_ROUNDS * KEPT_PER_ROUND)
+
+
+def notify_alone(am: Alertmanager, receiver: Receiver, rounds: int) -> None:
+    """The pause outlasts the delays with which writes are batched, so that no two notifications share any work."""
+    with contextlib.closing(http.client.HTTPConnection(am.address, timeout=10)) as sender:
+        for first in range(receiver.count, receiver.count + rounds):
+            alerts = [sites.pod_alert(first * LONE_ALERTS + i, incident=str(first)) for i in range(LONE_ALERTS)]
+            sender.request("POST", "/api/v2/alerts", json.dumps(alerts), {"Content-Type": "application/json"})
+            sender.getresponse().read()
+            time.sleep(LONE_PAUSE_SECONDS)
+            wait_for("the notification", lambda: receiver.count > first, alive=[am])
+
+
+@load("alertmanager/lone")
+def lone_notification(t: Trial) -> None:
+    """From the POST of five new alerts until their notification is logged. The first opens the connection."""
+    tls = server_tls(t)
+    for kind, name in NAMES.items():
+        with Receiver(tls).running() as receiver:
+            am = start(t, receiver, kind, group_by="incident", wait="20ms")
+            notify_alone(am, receiver, 1)
+            cpu = whole_cpu_of([am], functools.partial(notify_alone, am, receiver, LONE_ROUNDS))
+            expect("notifications", receiver.count, 1 + LONE_ROUNDS)
+            t.add(f"CPU for five new alerts and their {name}", "µs", cpu / LONE_ROUNDS * 1e6, ratio_most=0.5)
+            am.kill()
 
 
 @load("alertmanager/waiting")

@@ -85,7 +85,7 @@ def new_alerts(t: Trial) -> None:
                                ("posted to all peers at once", "def", send_at_once)):
         peers = cluster_of_three(t, sites.config(), names)
         cpu = send(peers, NEW_ALERTS, int(time.time()))
-        t.add(f"CPU per new alert and peer, {title}", "µs", cpu / (NEW_ALERTS * len(peers)) * 1e6, ratio_most=0.3)
+        t.add(f"CPU per new alert and peer, {title}", "µs", cpu / (NEW_ALERTS * len(peers)) * 1e6, ratio_most=0.25)
         for am in peers:
             expect("alerts listed", listed(am), NEW_ALERTS)
             if not t.peer:

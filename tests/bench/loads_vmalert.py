@@ -5,6 +5,7 @@ import contextlib
 import os
 import signal
 import ssl
+import statistics
 import subprocess
 import time
 
@@ -19,6 +20,7 @@ from slow_notifier import SlowNotifier
 FEW_RULES, MANY_RULES, MANY_SERIES = 1_000, 10_000, 100_000
 WINDOW_SECONDS = 3
 TENANTS = 100
+SCRAPES = 5
 HTTPS_RULES = 300  # that upstream can keep up with
 EXPLOSION_SERIES, EXPLOSION_LIMIT_MIB, EXPLOSION_SECONDS = 1_000_000, 128, 20
 
@@ -70,11 +72,26 @@ def evaluate(t: Trial, rule_count: int, series: int, interval: str) -> tuple[flo
 
 @load("vmalert/evaluation")
 def evaluation(t: Trial) -> None:
-    t.add("CPU per evaluation without series", "µs", evaluate(t, FEW_RULES, 0, "1s")[0], ratio_most=0.55)
+    t.add("CPU per evaluation without series", "µs", evaluate(t, FEW_RULES, 0, "1s")[0], ratio_most=0.5)
     cpu, memory = evaluate(t, FEW_RULES, 10, "1s")
     t.add("CPU per evaluation with 10 series, sent", "µs", cpu, ratio_most=0.04)
     t.add("memory with these 10,000 alerts", "MB", memory)
     t.add_floor(f"http://{Stub(t.world, 10).address}/api/v1/query", 10 * FEW_RULES)
+
+
+@load("vmalert/metrics")
+def scrape(t: Trial) -> None:
+    """The rules are evaluated so rarely that only the scrapes count. Upstream caches its response for a second."""
+    v = vmalert(t, rules(FEW_RULES, "24h", per_group=10), Stub(t.world)).start()
+    wait_for("the rules' metrics", lambda: b'"HighRate999"' in v.get("/metrics").body, alive=[v])
+    costs = []
+    for _ in range(SCRAPES):
+        time.sleep(1.1)
+        before = cpu_seconds(v)
+        body = v.get("/metrics", headers={"Accept-Encoding": "gzip"}).body
+        costs.append(cpu_seconds(v) - before)
+    t.add("CPU for a scrape with gzip, 1,000 rules", "ms", statistics.median(costs) * 1e3, ratio_most=0.5)
+    t.add("its size", "KB", len(body) / 1e3, ratio_most=1.2)
 
 
 def instances(count: int) -> bytes:

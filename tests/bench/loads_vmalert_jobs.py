@@ -12,6 +12,7 @@ import urllib.parse
 import harness
 import mock_http
 from measuring import Trial, load
+from sites import pod_labels
 
 REPLAY_SERIES = 1000
 TEST_RULES, TEST_PODS, TEST_HOURS = 10, 5, 48
@@ -32,12 +33,6 @@ def run_job(t: Trial, *argv: str) -> tuple[float, float]:
         raise harness.Failure(output[-harness.LOG_TAIL_BYTES:])
     cpu, peak = map(float, output.split()[-2:])
     return cpu, peak
-
-
-def pod_labels(i: int) -> dict[str, str]:
-    return {"cluster": "eu-west-1", "container": "checkout", "env": "prod", "instance": "10.0.%d.%d:8080" % divmod(i, 256),
-            "job": "kube-state-metrics", "namespace": f"team{i % 50}-prod", "pod": f"checkout-5d8f7c9b64-{i:05x}",
-            "node": f"ip-10-0-{i % 200}.eu-west-1.compute.internal", "uid": f"6f1c2a9e-77b0-4c1d-9a3e-{i:012x}"}
 
 
 @functools.cache

@@ -12,6 +12,29 @@ from concurrent.futures import ThreadPoolExecutor
 import harness
 from measuring import Stub, run_tool
 
+DESCRIPTION = ("Le pod {namespace}/{pod} a redémarré {restarts} fois en une heure, et son conteneur « checkout » reste bloqué "
+               "dans l'état CrashLoopBackOff. Vérifiez d'abord le dernier déploiement, puis les événements du nœud {node}. "
+               "Un dépassement de la limite de mémoire en est la cause la plus fréquente.\n"
+               "Si d'autres pods du même déploiement échouent aussi, revenez à la version précédente sans attendre l'équipe. "
+               "Les paiements en cours sont rejoués après le redémarrage, mais les paniers non validés sont perdus.")
+
+
+def pod_labels(number: int) -> dict[str, str]:
+    return {"cluster": "eu-west-1", "container": "checkout", "env": "prod", "instance": "10.0.%d.%d:8080" % divmod(number, 256),
+            "job": "kube-state-metrics", "namespace": f"team{number % 50}-prod", "pod": f"checkout-5d8f7c9b64-{number:05x}",
+            "node": f"ip-10-0-{number % 200}.eu-west-1.compute.internal", "uid": f"6f1c2a9e-77b0-4c1d-9a3e-{number:012x}"}
+
+
+def pod_alert(number: int, **further: str) -> dict[str, object]:
+    """For the loads that post from Python. It has 14 labels, and 700 bytes of annotations that are not all ASCII."""
+    labels = pod_labels(number) | {"alertname": "KubePodCrashLooping", "prometheus": "monitoring/k8s", "severity": "page",
+                                   "reason": "CrashLoopBackOff", "service": "kube-state-metrics"}
+    return {"labels": labels | further,
+            "annotations": {"summary": f"Le pod {labels['pod']} redémarre en boucle",
+                            "description": DESCRIPTION.format(restarts=number % 30 + 3, **labels),
+                            "runbook_url": "https://runbooks.example.org/kubernetes/kubepodcrashlooping"},
+            "generatorURL": f"http://vmalert.example.org/vmalert/alert?group_id=7&alert_id={number}"}
+
 
 def config(hook: Stub | None = None, group_by: str = "alertname", wait: int = 0, rules: int = 0,
            routes: int = 0) -> str:
