@@ -23,11 +23,13 @@
 // `routes` is an xxHash64 of the route tree, and of 16 bits of each destination's hash.
 // `recipients` is the slow_hash of every setting that may select a recipient, salted with `routes`.
 //
-// The only record of the channel `rts` is `routes` XOR `recipients`. While a peer announces another
-// value there, and all peers have that channel, a replica has the announced value as its `routes`.
-// The high half of `recipients` then covers only the alert's own receivers, each with a slow_hash
-// that is salted with its name. The low half also covers the alert's routes. The receiving peer
-// takes the replica if either field equals its own.
+// The first record of the channel `rts` is `routes` XOR `recipients`. While a peer announces
+// another value there, and all peers have that channel, a replica has the announced value as its
+// `routes`. The high half of `recipients` then covers only the alert's own receivers, each with a
+// slow_hash that is salted with its name. The low half also covers the alert's routes. The
+// receiving peer takes the replica if either field equals its own. If the peers have come from one
+// configuration, its hash replaces the slow_hash of each unchanged receiver
+// (alert_replication_routing.c).
 //
 // While all peers advertise quick hashes, and gossip is authenticated, the first 64 bits of a
 // receiver's SHA-256 replace its slow_hash. A host that has the gossip key could then guess a weak

@@ -106,6 +106,6 @@ def section(program: str, only_named: list) -> str:
         if rows:
             parts.append("\n".join(["| Flag | Description |", "| --- | --- |", *rows]))
         if named:
-            parts.append(f"Further flags: {listing(named)}.")
+            parts.append(f"{'Further flags' if rows else 'Flags'}: {listing(named)}.")
     assert not unused, f"{program} has no flag like {unused}"
     return "\n\n".join(parts)

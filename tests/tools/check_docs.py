@@ -174,8 +174,8 @@ def check_guarantees() -> Iterator[str]:
 def main() -> int:
     manual = sorted(DOCS.rglob("*.md"))
     beside_tests = [*ROOT.glob("tests/README.md"), *sorted(ROOT.glob("tests/*/README.md"))]
-    pages = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", ROOT / "SECURITY.md", CHANGELOG, ROOT / "docker/production/README.md",
-             *beside_tests, *manual]
+    pages = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", ROOT / "SECURITY.md", CHANGELOG, ROOT / "docker/README.md",
+             ROOT / "docker/production/README.md", *beside_tests, *manual]
     problems = [problem for page in pages for check in (check_links, check_vocabulary) for problem in check(page)]
     problems += [*check_index(manual), *check_guarantees(), *check_comments(), *check_messages()]
     print(*problems, f"{len(pages)} pages, {len(problems)} problems", sep="\n")
