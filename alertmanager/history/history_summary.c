@@ -75,8 +75,10 @@ static void add_start(struct history_summary *s, const struct history_event *e)
 {
     struct history_name *name = figures_of(s, &s->alert_names, alert_name_of(e));
     bucket_at(s, e->time)->episodes++;
-    if (name)
+    if (name) {
         name->episodes++;
+        name->has_unended_episode |= e->other_time == 0;
+    }
     if (e->other_time >= s->scan->filter.to)
         add_ended(s, alert_name_of(e), e->time, e->other_time);
 }

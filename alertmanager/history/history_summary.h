@@ -24,6 +24,7 @@ struct history_name { // the figures of one alert name or receiver
     uint64_t episodes;          // how many times an alert began to fire
     dur_ns firing_ns;           // the time in the range for which its alerts fired
     uint64_t delivered, failed; // each integration counts
+    bool has_unended_episode;   // its time is in firing_ns only if it still fires on this peer
 
     uint64_t pages; // the next three are parts of it
     uint64_t repeats, night_pages, escalations;
