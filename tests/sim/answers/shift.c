@@ -1,16 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/answers/shift.h"
 
-#include "alertmanager/app.h"
-#include "base/env/http_client.h"
 #include "base/text/json/json.h"
-#include "tests/sim/seeds.h"
-#include "tests/support/am_options.h"
-#include "tests/support/check.h"
-
-// It is fixed, so that a post and a flush of the same moment have one order in both runs of a
-// night.
-#define LATENCY DUR_US(300)
 
 // The option --log prints the timeline.
 static void trace(const struct shift *s, const char *who, const char *what, size_t number)
@@ -73,48 +64,22 @@ void shift_begin(struct shift *s, const struct shift_plan *plan)
 {
     *s = (struct shift){.plan = *plan};
     if (seeds_log_level())
-        fprintf(stderr, "%.*sduration %.0f s, reuses_start %d, lets_expire %d, uses_link %d\n",
-                STR(config_text(s)), dur_to_seconds(plan->ack_duration), plan->reuses_start,
-                plan->lets_expire, plan->uses_link);
-    s->world = sim_world_new(&(struct sim_options){.seed = plan->seed,
-                                                   .log_level = seeds_log_level(),
-                                                   .latency_min = LATENCY,
-                                                   .latency_max = LATENCY});
-    s->client = sim_node_new(s->world, "client", "10.0.2.1");
-    s->machine = sim_node_new(s->world, "peer", "10.0.0.1");
-    sim_http_service(s->world, "phones", "10.0.1.1", 80, on_notification, s);
-    sim_disk_put(s->machine, "/config.yml", config_text(s));
-    struct am_options opt = am_options_default(&s->mem);
-    opt.config_file = S("/config.yml");
-    opt.storage_path = S("/data");
-    opt.hostname = S("peer");
-    opt.cluster_listen = S("");
-    struct err err = ERR_INIT;
-    s->am = am_new(sim_node_env(s->machine), &opt, &err);
-    check_err(&err, "");
-    sim_run(s->world, DUR_SECONDS(10));
+        fprintf(stderr, "duration %.0f s, reuses_start %d, lets_expire %d, uses_link %d\n",
+                dur_to_seconds(plan->ack_duration), plan->reuses_start, plan->lets_expire,
+                plan->uses_link);
+    s->world = lone_peer_init(&s->peer, plan->seed, on_notification, s);
+    lone_peer_start(&s->peer, config_text(s));
 }
 
 void shift_end(struct shift *s)
 {
-    sim_node_crash(s->client);
-    sim_node_crash(s->machine);
-    am_free(s->am);
-    sim_world_free(s->world);
+    lone_peer_done(&s->peer);
     arena_done(&s->mem);
 }
 
 static void post(struct shift *s, str path, str body, http_done_fn *on_done)
 {
-    const struct http_request request = {
-        .method = S("POST"),
-        .url = arena_printf(&s->mem, "http://10.0.0.1:9093/api/v2/%.*s", STR(path)),
-        .headers = &(struct http_header){S("Content-Type"), S("application/json")},
-        .header_count = 1,
-        .body = body,
-        .timeout = DUR_SECONDS(10),
-    };
-    env_http(sim_node_env(s->client), &request, on_done, s);
+    lone_peer_call(&s->peer, "POST", path, body, &s->mem, on_done, s);
 }
 
 static void on_posted(UNUSED void *owner, const struct http_response *response,

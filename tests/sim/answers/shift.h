@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // shift.h: one peer, with a route to the person on call and an escalation to the lead.
 #pragma once
-#include "tests/sim/sim_env.h"
+#include "tests/sim/lone_peer.h"
 
 #define ALERT_COUNT 3
 
@@ -33,8 +33,7 @@ struct shift {
     struct shift_plan plan;
     struct arena mem;
     struct sim_world *world;
-    struct sim_node *client, *machine;
-    struct am *am;
+    struct lone_peer peer;
     time_ns starts_at[ALERT_COUNT];
     struct phone phones[PERSON_COUNT];
     mono_ns accepted_at; // of the latest acknowledgement

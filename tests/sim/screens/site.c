@@ -1,15 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/screens/site.h"
 
-#include "alertmanager/app.h"
 #include "base/core/containers/hash.h"
 #include "base/core/memory/alloc.h"
-#include "base/env/http_client.h"
-#include "tests/sim/seeds.h"
-#include "tests/support/am_options.h"
-#include "tests/support/check.h"
-
-#define LATENCY DUR_US(300)
 
 const char *person_name(enum person p)
 {
@@ -101,38 +94,17 @@ static str config_text(struct site *s)
 void site_begin(struct site *s, const struct site_plan *plan)
 {
     *s = (struct site){.plan = *plan};
-    if (seeds_log_level())
-        fprintf(stderr, "%.*s", STR(config_text(s)));
-    s->world = sim_world_new(&(struct sim_options){.seed = plan->seed,
-                                                   .log_level = seeds_log_level(),
-                                                   .latency_min = LATENCY,
-                                                   .latency_max = LATENCY});
-    s->client = sim_node_new(s->world, "client", "10.0.2.1");
-    s->machine = sim_node_new(s->world, "peer", "10.0.0.1");
-    sim_http_service(s->world, "phones", "10.0.1.1", 80, on_notification, s);
-    sim_disk_put(s->machine, "/config.yml", config_text(s));
-    struct am_options opt = am_options_default(&s->options_mem);
-    opt.config_file = S("/config.yml");
-    opt.storage_path = S("/data");
-    opt.hostname = S("peer");
-    opt.cluster_listen = S("");
-    opt.has_history_in_memory = true;
-    opt.builtin_alerts = false; // the failing chat would raise one
-    struct err err = ERR_INIT;
-    s->am = am_new(sim_node_env(s->machine), &opt, &err);
-    check_err(&err, "");
-    sim_run(s->world, DUR_SECONDS(10));
+    s->world = lone_peer_init(&s->peer, plan->seed, on_notification, s);
+    s->peer.opt.has_history_in_memory = true;
+    s->peer.opt.builtin_alerts = false; // the failing chat would raise one
+    lone_peer_start(&s->peer, config_text(s));
 }
 
 void site_end(struct site *s)
 {
-    sim_node_crash(s->client);
-    sim_node_crash(s->machine);
-    am_free(s->am);
-    sim_world_free(s->world);
+    lone_peer_done(&s->peer);
     for (enum person p = ON_CALL; p < PERSON_COUNT; p++)
         vec_done(&s->phones[p].tallies);
-    arena_done(&s->options_mem);
     arena_done(&s->mem);
 }
 
@@ -155,16 +127,8 @@ static void on_response(void *owner, const struct http_response *response,
 
 const json *site_call(struct site *s, const char *method, str path, str body)
 {
-    const struct http_request request = {
-        .method = str_c(method),
-        .url = arena_printf(&s->mem, "http://10.0.0.1:9093/api/v2/%.*s", STR(path)),
-        .headers = &(struct http_header){S("Content-Type"), S("application/json")},
-        .header_count = 1,
-        .body = body,
-        .timeout = DUR_SECONDS(10),
-    };
     struct call c = {.mem = &s->mem};
-    env_http(sim_node_env(s->client), &request, on_response, &c);
+    lone_peer_call(&s->peer, method, path, body, &s->mem, on_response, &c);
     while (!c.is_done)
         sim_run(s->world, DUR_MS(1));
     return c.body;

@@ -3,7 +3,7 @@
 #pragma once
 #include "base/core/containers/vec.h"
 #include "base/text/json/json.h"
-#include "tests/sim/sim_env.h"
+#include "tests/sim/lone_peer.h"
 
 #define ALERT_COUNT 2 // each is in a group of its own, and has its number as the label `n`
 
@@ -36,10 +36,8 @@ struct phone {
 struct site {
     struct site_plan plan;
     struct arena mem; // for responses and request bodies; the caller clears it
-    struct arena options_mem;
     struct sim_world *world;
-    struct sim_node *client, *machine;
-    struct am *am;
+    struct lone_peer peer;
     struct phone phones[PERSON_COUNT];
     bool is_chat_down; // every chat responds with 503
 };
