@@ -39,10 +39,10 @@ static void add_labels(struct details *d, const char *words, const json *labels)
         buf_put_alert_labels(begin_clause(d, words), labels);
 }
 
-static void add_count(struct details *d, const char *name, double min)
+static void add_count(struct details *d, const char *name)
 {
     double count = json_number(member(d->event, name));
-    if (count >= min)
+    if (count >= 1)
         buf_printf(begin_clause(d, ""), "%.0f %s", count, name);
 }
 
@@ -160,10 +160,12 @@ static void describe_delivered(struct details *d)
 {
     if (has_outcome(d, "not sent"))
         begin_clause(d, "SHADOW, NOT SENT");
-    add_count(d, "firing", 1);
-    add_count(d, "resolved", 1);
+    add_count(d, "firing");
+    add_count(d, "resolved");
     add_role_and_cause(d);
-    add_count(d, "attempts", 2);
+    double attempts = json_number(member(d->event, "attempts"));
+    if (attempts > 1) // the count begins again with each flush, and so with a restart
+        buf_printf(begin_clause(d, ""), "%.0f attempts in its last flush", attempts);
     add_alerts(d);
 }
 
@@ -205,7 +207,7 @@ static void describe_gap(struct details *d)
     add_time(d, "events may be missing since ", "since");
     add_text(d, "peer ", "peer");
     add_text(d, "", "cause");
-    add_count(d, "lost", 1);
+    add_count(d, "lost");
 }
 
 struct kind {

@@ -44,7 +44,7 @@ static void put_notified(struct buf *text, const struct decision *d)
     buf_printf(text, "Notified (%.*s): ", STR(reason));
     put_alerts(text, d);
     if (d->attempts > 1)
-        buf_printf(text, "; it took %u attempts", d->attempts);
+        buf_printf(text, "; it took %u attempts in this flush", d->attempts);
 }
 
 static void put_nothing_new(struct buf *text, const struct decision *d)

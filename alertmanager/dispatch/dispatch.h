@@ -158,6 +158,8 @@ struct group *dispatcher_find(const struct dispatcher *d, const struct route *ro
                               const struct labels *group_labels); // NULL if there is no such group
 size_t dispatcher_group_count(const struct dispatcher *d);
 
+// Returns the regular group that has this key, or NULL. A route that is not muted is preferred.
+struct group *dispatcher_find_by_key(const struct dispatcher *d, const struct notify_log_key *key);
 struct group *group_from_notify(struct notify_group *n);
 const struct route *group_route(const struct group *g);
 const struct notify_group *group_notify(const struct group *g); // key, labels, uuid, …

@@ -33,6 +33,11 @@ static void on_attempt(void *owner, const struct attempt_report *report)
         shadow_on_attempt(am->shadow, report);
 }
 
+static void on_cut_off(void *owner, const struct attempt_report *report)
+{
+    am_history_attempt(owner, report);
+}
+
 // ---- hooks of the dispatcher -------------------------------------------------------------------
 
 static dur_ns silenced_for(void *owner, const struct labels *labels)
@@ -189,6 +194,7 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
                 .begin_span = is_traced ? begin_flush_span : NULL,
                 .on_muted = am->events ? am_events_muted : NULL,
                 .on_attempt = am->history || am->events || am->shadow ? on_attempt : NULL,
+                .on_cut_off = on_cut_off,
                 .owner = am,
             },
     });

@@ -49,11 +49,12 @@ struct decision {
     uint32_t acknowledged;     // acknowledged alerts
     // The number of alerts that were left out, by reason.
     uint32_t muted[NOTIFY_SUPPRESSION_COUNT];
-    time_ns since;       // when the flush began; of merged decisions, the first flush
-    time_ns at;          // when it was decided; of merged decisions, the latest time
-    time_ns notified_at; // NOTHING_NEW: the time of the last notification, or TIME_UNSET
-    time_ns due_at;      // the two last kinds: when the first of the `firing` alerts has waited
-    char *error;         // FAILED: the error, without secrets; otherwise NULL
+    time_ns since;         // when the flush began; of merged decisions, the first flush
+    time_ns at;            // when it was decided; of merged decisions, the latest time
+    time_ns notified_at;   // NOTHING_NEW: the time of the last notification, or TIME_UNSET
+    time_ns due_at;        // the two last kinds: when the first of the `firing` alerts has waited
+    time_ns failing_since; // FAILED: ledger_record.failing_since, which outlasts a restart
+    char *error;           // FAILED: the error, without secrets; otherwise NULL
 };
 
 struct decided { // the decisions about one group and integration

@@ -14,6 +14,8 @@ extern const struct backoff DELIVERY_BACKOFF; // between attempts, as in upstrea
 // How long a receiver has to respond, also past the deadline of the flush: a request that is cut
 // off has to be sent again. Proxies in front of a slower service usually respond after a minute.
 #define DELIVERY_RESPONSE_TIME DUR_SECONDS(60)
+// A request without a result is shown as a failure after this time, although it may still succeed.
+#define DELIVERY_HANGS_AFTER DUR_SECONDS(10)
 
 // The memory that one group needs per integration, measured with group keys of 100 bytes.
 #define DELIVERY_WAITING_BYTES 1300 // while a notification waits: the flush and its delivery
@@ -71,3 +73,15 @@ void delivery_record_changed(struct ledger_record *r);
 void delivery_peers_changed(struct pipeline *p);
 
 bool delivery_has_request(const struct ledger_record *r); // under way, or not logged yet
+
+// A request that has lasted for DELIVERY_HANGS_AFTER. It is no receiver failure yet
+// (receiver_failures.h), since those raise an alert and change what the peers send.
+struct hanging_request {
+    str group_key;
+    const struct integration *integration;
+    time_ns failing_since; // when it began, or the first of the failed attempts before it
+    time_ns hangs_from;
+};
+
+typedef void hanging_request_fn(void *owner, const struct hanging_request *);
+void delivery_visit_hanging(const struct pipeline *p, hanging_request_fn *visit, void *owner);

@@ -253,4 +253,5 @@ void delivery_report_wait(const struct delivery *d);
 void delivery_report_shortened(const struct delivery *d, size_t alert_count, size_t kept, str why);
 void delivery_report_attempt(struct delivery *d);
 void delivery_report_result(struct delivery *d, const struct notify_result *result);
+void delivery_report_cut_off(const struct delivery *d); // its request is being cancelled
 void delivery_report_failure(struct delivery *d); // a further attempt counts as a new notification

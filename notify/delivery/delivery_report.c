@@ -61,7 +61,8 @@ void delivery_report_plan(const struct delivery_options *opt, const struct plan 
 void delivery_report_nothing_due(const struct delivery_options *opt, const struct plan *plan,
                                  const struct notify_alerts *alerts)
 {
-    const struct ledger_record *r = opt->record;
+    struct ledger_record *r = opt->record;
+    ledger_end_failure(r);
     if (opt->group->put_fallback_reason && r->last.version == 0)
         return; // a fallback that was never needed has nothing to explain
     struct decision what = {.kind = DECISION_NOTHING_NEW,
@@ -173,6 +174,7 @@ static void report_delivered(struct delivery *d)
     const struct delivery_options *opt = &d->opt;
     const struct notify_alerts *alerts = &d->attempt.alerts;
     struct decision what = decision_of(d, DECISION_NOTIFIED);
+    ledger_end_failure(opt->record);
     receiver_failures_delivered(opt->pipeline->opt.failures, opt->integration,
                                 opt->group->group_key);
     record_decision(opt, what, NULL);
@@ -184,25 +186,48 @@ static void report_delivered(struct delivery *d)
     d->report = (struct delivery_report){.step = s};
 }
 
+static struct attempt_report report_of(const struct delivery *d, const struct notify_result *result)
+{
+    const struct ledger_record *r = d->opt.record;
+    return (struct attempt_report){
+        .group = d->opt.group,
+        .integration = d->opt.integration,
+        .alerts = &d->attempt.alerts,
+        .reason = d->attempt.plan.reason,
+        .key = d->attempt.key,
+        .notification_id = hash_mix(notify_log_key_id(&r->key),
+                                    (uint64_t)(r->last.version ^ d->attempt.plan.missed_since)),
+        .number = d->retries.count,
+        .result = result,
+    };
+}
+
 static void report_outcome(const struct delivery *d, const struct notify_result *result)
 {
     const struct delivery_observer *o = &d->opt.pipeline->opt.observer;
-    const struct ledger_record *r = d->opt.record;
     // The failures of its reduced forms would count one failed notification several times.
     if (!o->on_attempt || (!result->is_delivered && is_reduced(d)))
         return;
-    o->on_attempt(o->owner, &(struct attempt_report){
-                                .group = d->opt.group,
-                                .integration = d->opt.integration,
-                                .alerts = &d->attempt.alerts,
-                                .reason = d->attempt.plan.reason,
-                                .key = d->attempt.key,
-                                .notification_id = hash_mix(
-                                    notify_log_key_id(&r->key),
-                                    (uint64_t)(r->last.version ^ d->attempt.plan.missed_since)),
-                                .number = d->retries.count,
-                                .result = result,
-                            });
+    const struct attempt_report report = report_of(d, result);
+    o->on_attempt(o->owner, &report);
+}
+
+static void report_failed(const struct delivery *d, const struct err *why)
+{
+    const struct delivery_options *opt = &d->opt;
+    ledger_note_failure(opt->record, d->attempt.plan.made_at);
+    if (d->is_draining) // after a reload, the new configuration reports its own attempt
+        return;
+
+    struct decision what = decision_of(d, DECISION_FAILED);
+    what.failing_since = opt->record->failing_since;
+    if (!has_only_builtin_alerts(&d->attempt.alerts)) {
+        struct receiver_failures *failures = opt->pipeline->opt.failures;
+        receiver_failures_attempt_failed(failures, opt->integration, opt->group->group_key,
+                                         d->attempt.plan.made_at, why);
+        receiver_failures_group_failing_since(failures, opt->integration, what.failing_since);
+    }
+    record_decision(opt, what, why);
 }
 
 void delivery_report_result(struct delivery *d, const struct notify_result *result)
@@ -218,15 +243,48 @@ void delivery_report_result(struct delivery *d, const struct notify_result *resu
     span_end(take(&d->report.step));
     log_result(d, result, took);
     report_outcome(d, result);
-    if (result->is_delivered) {
+    if (result->is_delivered)
         report_delivered(d);
-    } else if (!d->is_draining) { // after a reload, the new configuration reports its own attempt
-        if (!has_only_builtin_alerts(&d->attempt.alerts))
-            receiver_failures_attempt_failed(d->opt.pipeline->opt.failures, d->opt.integration,
-                                             d->opt.group->group_key, d->attempt.plan.made_at,
-                                             &result->err);
-        record_decision(&d->opt, decision_of(d, DECISION_FAILED), &result->err);
+    else
+        report_failed(d, &result->err);
+}
+
+static bool is_hanging(const struct delivery *d, mono_ns now)
+{
+    if (!d->attempt.request || now - d->attempt.started_at < DELIVERY_HANGS_AFTER)
+        return false;
+    // A peer that has taken over may have delivered the notification meanwhile.
+    return d->opt.record->last.sent_at <= d->attempt.plan.made_at;
+}
+
+void delivery_visit_hanging(const struct pipeline *p, hanging_request_fn *visit, void *owner)
+{
+    mono_ns now = env_mono(p->opt.env);
+    list_each (node, &p->deliveries) {
+        const struct delivery *d = list_item(node, const struct delivery, in_pipeline);
+        if (!is_hanging(d, now))
+            continue;
+        time_ns began_at = d->attempt.plan.made_at;
+        visit(owner, &(struct hanging_request){
+                         .group_key = d->opt.group->group_key,
+                         .integration = d->opt.integration,
+                         .failing_since = d->opt.record->failing_since ?: began_at,
+                         .hangs_from = add_saturated(began_at, DELIVERY_HANGS_AFTER),
+                     });
     }
+}
+
+void delivery_report_cut_off(const struct delivery *d)
+{
+    const struct delivery_observer *o = &d->opt.pipeline->opt.observer;
+    if (is_hanging(d, env_mono(delivery_env(d))))
+        ledger_note_failure(d->opt.record, d->attempt.plan.made_at);
+    if (!o->on_cut_off || d->state != SENDING)
+        return;
+    struct notify_result result = {.may_retry = true, .has_no_response = true, .err = ERR_INIT};
+    err_set(&result.err, ERR_CANCELED, "the request was cut off by a shutdown or a reload");
+    const struct attempt_report report = report_of(d, &result);
+    o->on_cut_off(o->owner, &report);
 }
 
 void delivery_report_failure(struct delivery *d)

@@ -45,6 +45,8 @@ struct delivery_observer {
     void (*on_muted)(void *owner, const struct labels *alert, enum notify_suppression how);
     // Called after every attempt, successful or not.
     void (*on_attempt)(void *owner, const struct attempt_report *);
+    // Called instead if a request was written, and is cancelled before its response has come.
+    void (*on_cut_off)(void *owner, const struct attempt_report *);
     void *owner;
 };
 

@@ -118,7 +118,7 @@ static struct receiver_failure *begin(struct receiver_failures *o, const struct 
     struct receiver_failure *x = mem_new(struct receiver_failure);
     x->receiver = mem_dup(in->receiver);
     x->integration = mem_dup(put_name(in, room));
-    x->since = started_at;
+    x->since = x->shown_since = started_at;
     map_insert(&o->items, hash_of_integration(o, in), x);
     return x;
 }
@@ -149,7 +149,7 @@ void receiver_failures_attempt_failed(struct receiver_failures *o, const struct 
         x = begin(o, in, started_at);
     // A receiver that fails for a second on Monday and on Friday has not failed for four days.
     else if (!x->has_given_up && env_mono(o->env) - SAME_FAILURE_WITHIN >= x->untried_from)
-        x->since = started_at;
+        x->since = x->shown_since = started_at;
     x->attempts++;
     x->untried_from = MONO_NEVER;
     x->is_taking = false;
@@ -158,6 +158,14 @@ void receiver_failures_attempt_failed(struct receiver_failures *o, const struct 
     uint64_t hash = hash_seeded(o->seed, group_key);
     if (!map_find(&x->waiting, hash, is_key, &group_key))
         map_insert(&x->waiting, hash, mem_dup(group_key));
+}
+
+void receiver_failures_group_failing_since(struct receiver_failures *o,
+                                           const struct integration *in, time_ns since)
+{
+    struct receiver_failure *x = find(o, in);
+    if (x)
+        x->shown_since = MIN(x->shown_since, since);
 }
 
 static void stop_waiting_for_group(struct receiver_failures *o, struct receiver_failure *x,

@@ -23,6 +23,7 @@
 struct receiver_failure {
     char *receiver, *integration; // "team-x", "webhook[0]"
     time_ns since;                // when the first attempt that failed began
+    time_ns shown_since;          // the same, but it includes the attempts before a restart
     char *error;                  // the latest error
     bool is_taking;               // the latest attempt of any group succeeded
     bool has_given_up;            // a notification was given up during this failure
@@ -45,6 +46,9 @@ void receiver_failures_done(struct receiver_failures *o);
 // The pipeline reports each attempt with these.
 void receiver_failures_attempt_failed(struct receiver_failures *o, const struct integration *in,
                                       str group_key, time_ns started_at, const struct err *why);
+// Reports since when a group has been failing, which may be before this process has started.
+void receiver_failures_group_failing_since(struct receiver_failures *o,
+                                           const struct integration *in, time_ns since);
 void receiver_failures_delivered(struct receiver_failures *o, const struct integration *in,
                                  str group_key);
 // Reports a peer's notification from the log. One from before the failure is ignored.

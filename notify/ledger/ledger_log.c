@@ -352,6 +352,8 @@ static void take_notification(const struct merge *m, const struct incoming *in, 
     r->is_last_own = false;
     r->no_response_at = 0;
     r->rejections = (struct ledger_rejections){0};
+    if (m->sent_at >= r->failing_since)
+        ledger_end_failure(r);
 }
 
 static void merge_entry(struct ledger_record *r, struct incoming *in)

@@ -198,14 +198,15 @@ size_t ledger_memos(const struct ledger_record *r, struct arena *mem,
 // ---- stored records ----------------------------------------------------------------------------
 
 // The episodes' owed_since is stored as a first memo, so that earlier releases can read the record.
-// They store that memo again under a later number, which makes it invalid.
+// They store that memo again under a later number, which makes it invalid. The record's
+// failing_since follows the last episode's entry, where those releases stop reading.
 static void put_memos(struct buf *out, const struct ledger_record *r)
 {
     defer(buf_done) struct buf times = {0}, memos = {0};
     size_t count = r->count;
     while (count > 0 && !has_owed_since(&r->episodes[count - 1]))
         count--;
-    if (count == 0) {
+    if (count == 0 && !r->failing_since) {
         put_text(out, r->memos);
         return;
     }
@@ -213,6 +214,11 @@ static void put_memos(struct buf *out, const struct ledger_record *r)
     buf_put_uvarint(&times, r->number);
     for (size_t i = 0; i < count; i++)
         ledger_owed_since_put(&times, &r->episodes[i], epoch);
+    if (r->failing_since) {
+        for (size_t i = count; i < r->count; i++)
+            ledger_owed_since_put(&times, &(struct ledger_episode){0}, 0);
+        put_difference(&times, r->failing_since, 0);
+    }
     put_text(&memos, OWED_MEMO);
     put_text(&memos, buf_str(&times));
     buf_put(&memos, r->memos);
@@ -231,6 +237,8 @@ static void take_owed_memo(const struct ledger *l, struct ledger_record *r)
     time_ns epoch = env_epoch(l->opt.env);
     for (size_t i = 0; i < r->count && cursor_left(&times) > 0; i++)
         ledger_owed_since_read(&times, &r->episodes[i], -epoch);
+    if (cursor_left(&times) > 0)
+        r->failing_since = read_difference(&times, 0);
 }
 
 void ledger_record_put(struct buf *out, const struct ledger_record *r)
@@ -340,6 +348,7 @@ bool ledger_record_load(struct ledger *l, str bytes, struct err *err)
     r->is_firing = stored.is_firing;
     r->is_escalation = stored.is_escalation;
     r->last = stored.last;
+    r->failing_since = stored.failing_since;
     r->log_version = stored.log_version;
     r->number = stored.number;
     bool may_have_paged = ledger_any_episode(r, episode_may_be_open);

@@ -6,12 +6,13 @@ import json
 import os
 import random
 import shutil
+import socket
 import subprocess
 import time
 import unittest
 
 from hanging_disk import HangingDisk
-from harness import STALL_SECONDS, alert, request, rfc3339, wait_for
+from harness import STALL_SECONDS, alert, am_config, request, rfc3339, under_load, wait_for
 from on_call import FIRST_PEER_SENDS, FLAGS, OnCall
 
 SQL = "x'); DROP TABLE events; -- <b>\"é"
@@ -147,6 +148,37 @@ class History(OnCall):
         self.assertEqual([(a["episodes"], a["firingSeconds"]) for a in summary["alerts"]], [(0, 1)])
         self.assertEqual(summary["buckets"][0]["wereFiring"], 1)
         self.assertEqual(self.noise(am, to="1h"), {})
+
+    def test_a_peer_that_gets_no_posts_knows_the_time_of_firing_or_states_none(self):
+        peers = a, b = self.cluster("ab", self.quiet_config(), FIRST_PEER_SENDS)
+
+        def seconds_on(am, host):
+            return [row.get("firingSeconds") for row in self.history(am, "/summary", filter="host=" + host)["alerts"]]
+
+        self.fire(a, "shared")
+        wait_for("the alert's time on the other peer", lambda: seconds_on(b, "shared") >= [1], alive=peers)
+
+        # A peer with other recipients gets the history, but not the alert.
+        self.reload(self.quiet_config().replace(self.sink.url("team"), self.sink.url("others")), b)
+        self.fire(a, "own")
+        self.expect_kinds(peers, ["firing"], kind="firing", filter="host=own")
+        wait_for("the alert to fire for a while", lambda: seconds_on(a, "own") >= [2], alive=peers)
+        self.assertEqual((b.alerts("?filter=host=own"), seconds_on(b, "own")), ([], [None]))
+        self.resolve(a, "own")
+        self.expect_kinds(peers, ["resolved"], kind="resolved")
+        self.assertEqual(seconds_on(b, "own"), seconds_on(a, "own"))
+
+    def test_a_request_that_a_shutdown_cuts_off_is_recorded(self):
+        pager = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        pager.settimeout(under_load(20))
+        am = self.single(am_config(f"http://127.0.0.1:{pager.getsockname()[1]}", group_wait="0s"))
+        self.fire(am, "h1")
+        connection = self.enterContext(pager.accept()[0])
+        self.assertTrue(connection.recv(1))
+        am.stop()
+        failures = self.events(am.start(), kind="failed")
+        self.assertEqual([e["outcome"] for e in failures], ["no response"])
+        self.assertIn("cut off", failures[0]["error"])
 
     def test_a_failure_is_in_every_range_that_it_overlaps(self):
         am = self.single(self.quiet_config())

@@ -154,7 +154,7 @@ struct peer_failures {
     struct map by_key; // the owner calls map_done
 };
 
-void pages_put_failures(struct json_writer *w, const struct am_delivery *delivery);
+void pages_put_failures(struct json_writer *w, struct am *am);
 // Merges the responses to PAGES_QUERY_FAILURES. The items are in `mem`.
 void peer_failures_read(struct peer_failures *all, const struct peer_query *q, struct arena *mem);
 // Returns NULL if there is none. An empty key stands for the groups that did not fit in a response.

@@ -105,7 +105,7 @@ static void respond_to_peer(void *owner)
     if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUERY_DECISIONS)
         pages_put_decisions(&w, p->am, q->text);
     if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUERY_FAILURES)
-        pages_put_failures(&w, &p->am->delivery);
+        pages_put_failures(&w, p->am);
     add_host(&text, p->am, &q->mem);
     peer_respond(q, buf_str(&text));
 }

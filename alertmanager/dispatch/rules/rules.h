@@ -33,8 +33,6 @@ time_ns muting_time(const struct group *g);
 mono_ns unmute_flush_at(const struct group *g);
 dur_ns unmute_time_to_limit(const struct group *g);
 struct group *group_active_under_same_key(const struct group *g); // or NULL
-// Returns the regular group that has this key, or NULL. A route that is not muted is preferred.
-struct group *dispatcher_find_by_key(const struct dispatcher *d, const struct notify_log_key *key);
 
 // ---- acks.c ------------------------------------------------------------------------------------
 
