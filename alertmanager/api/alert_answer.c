@@ -144,11 +144,7 @@ static void read_delivery(struct facts *f, size_t i, struct pages_notification l
     if (e.state == EPISODE_NONE && f->live && last.entry &&
         nflog_entry_has_firing(last.entry, &hash, 1))
         e = (struct ledger_episode){.state = EPISODE_SENT, .starts_at = TIME_UNSET};
-    const struct ack *ack = acks_find(f->am->acks, f->alert->labels);
-    const struct notify_alert current = {.starts_at = f->alert->starts_at,
-                                         .former_last_starts_at =
-                                             ack_former_last_starts_at(ack, f->alert)};
-    bool is_sent = episode_is_sent(&e, &current);
+    bool is_sent = outage_is_sent(f->am->acks, f->alert, &e);
     f->is_owed = !is_sent;
     if (alert_is_resolved(f->alert, f->now))
         f->is_owed =

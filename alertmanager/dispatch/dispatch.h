@@ -167,6 +167,9 @@ mono_ns group_next_tick(const struct group *g);                 // when the next
 // Returns the ledger record that the group's flushes use for the receiver's i-th integration, or
 // NULL.
 struct ledger_record *group_record(const struct group *g, size_t i);
+// Returns whether a destination's episode shows that the alert's current outage was sent there. The
+// page for an earlier, acknowledged outage does not count.
+bool outage_is_sent(struct acks *acks, const struct alert *a, const struct ledger_episode *e);
 // Returns when the group of an escalation or a fallback is due to notify the alert, which may be in
 // the past. It is far in the past if the escalation has no further page for the alert. Returns 0 if
 // no wait runs for it.

@@ -369,3 +369,13 @@ void dispatcher_ack_made(struct dispatcher *d, const struct ack *made)
             escalation_end_wait(m->group, made->labels);
     }
 }
+
+// ---- pages of earlier outages ------------------------------------------------------------------
+
+bool outage_is_sent(struct acks *acks, const struct alert *a, const struct ledger_episode *e)
+{
+    const struct ack *ack = acks_find(acks, a->labels);
+    const struct notify_alert outage = {.starts_at = a->starts_at,
+                                        .former_last_starts_at = ack_former_last_starts_at(ack, a)};
+    return episode_is_sent(e, &outage);
+}

@@ -279,15 +279,12 @@ void escalation_apply(const struct group *g, struct notify_alert *a)
 static bool does_wait_end_in_page(const struct group *g, const struct wait *w,
                                   const struct alert *a, mono_ns since)
 {
-    const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
-    const struct notify_alert outage = {.starts_at = a->starts_at,
-                                        .former_last_starts_at = ack_former_last_starts_at(ack, a)};
     time_ns sent_at = 0; // by any integration
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_record(g, i);
         const struct ledger_episode *e = ledger_episode(r, w->alert);
         // An owed page is being retried, and awaits no wait.
-        if (!episode_is_sent(e, &outage) && !episode_owes_firing(e))
+        if (!outage_is_sent(g->dispatcher->opt.acks, a, e) && !episode_owes_firing(e))
             return true;
         sent_at = MAX(sent_at, r->last.sent_at);
     }

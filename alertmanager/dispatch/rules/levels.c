@@ -59,14 +59,10 @@ struct group_entry *levels_next_paging_entry(struct group_entry *from)
 static bool has_flush_found_page_due(const struct group *group, const struct alert *a,
                                      uint64_t hash)
 {
-    // The page for an earlier, acknowledged outage does not count as sent.
-    const struct ack *ack = acks_find(group->dispatcher->opt.acks, a->labels);
-    const struct notify_alert outage = {.starts_at = a->starts_at,
-                                        .former_last_starts_at = ack_former_last_starts_at(ack, a)};
     size_t owed_count = 0;
     for (size_t i = 0; i < group->notify.integration_count; i++) {
         const struct ledger_episode *e = ledger_episode(group_record(group, i), hash);
-        if (episode_is_sent(e, &outage))
+        if (outage_is_sent(group->dispatcher->opt.acks, a, e))
             return true;
         // An alert that arrives with an old startsAt is recorded as owed before its first flush.
         // The escalation's wait must not begin before that flush.
