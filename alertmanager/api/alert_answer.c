@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/api/alert_answer.h"
 
+#include "alertmanager/api/pages/forecast.h"
 #include "alertmanager/config/overlay_silence.h"
+
 struct facts { // about an alert on a route
     struct am *am;
     struct arena *mem;
@@ -77,11 +79,15 @@ static bool explain_wait(const struct facts *f, struct alert_answer *answer)
     time_ns due_at = f->due_at;
     if (!ack && due_at && due_at <= f->now)
         return false;
-    answer->until = ack ? ack->ends_at : due_at;
+    const struct forecast due = forecast_wait(f->am, f->live, f->alert, ack != NULL);
+    answer->until = ack ? ack->ends_at : due.at;
     if (ack)
         say(answer, ANSWER_UNNEEDED, "is not needed",
             arena_printf(f->mem, "Acknowledged by %.*s",
                          STR(ack->author.name.n ? ack->author.name : ack->author.user)));
+    else if (due.may_be_later)
+        say(answer, ANSWER_SCHEDULED, "is waiting",
+            S("A silence or a time interval may delay the notification further"));
     else if (!primary)
         say(answer, ANSWER_SCHEDULED, "is waiting",
             S("It is notified unless the alert is acknowledged"));

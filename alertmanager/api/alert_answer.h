@@ -25,8 +25,9 @@ struct alert_answer {
     str detail, silence_id;
     const struct alert *inhibitor;
     bool is_muted; // a time interval of the route is among what suppresses the alert
-    // Of the state; 0: unknown. `until` ignores time intervals and pending silences. For
-    // ANSWER_SUPPRESSED, it is the end of the last active silence, or else the present.
+    // Of the state; 0: unknown. Except for ANSWER_SCHEDULED, `until` ignores time intervals and
+    // pending silences. For ANSWER_SUPPRESSED, it is the end of the last active silence, or else
+    // the present.
     time_ns since, until;
     time_ns notified_at; // the latest notification that had the alert; 0: none is known
 };

@@ -8,13 +8,11 @@
 // and `word` those that the list's search finds. Within a group, `severity` and the state
 // parameters select as they do in the list.
 #include "alertmanager/api/alert_answer.h"
-#include "alertmanager/config/overlay_silence.h"
+#include "alertmanager/api/pages/forecast.h"
 #include "base/core/errors/invariant.h"
 
 #define WHY_ALERTS_MAX 20 // in a response
 #define WHY_CALLS_MAX  16 // at once
-// If more silences follow each other without a gap, their end counts as unknown.
-#define CHAINED_SILENCES_MAX 20
 
 struct why_call { // in the request's arena
     struct web_request *r;
@@ -88,12 +86,6 @@ static uint64_t hash_of(const struct alert_answer *a)
     return xxh64(str_from(parts, sizeof(parts)));
 }
 
-static bool serves_alike(const struct route *a, const struct route *b)
-{
-    return a->receiver == b->receiver &&
-           route_is_escalation_or_fallback(a) == route_is_escalation_or_fallback(b);
-}
-
 // Returns whether the route is muted while another one serves its receiver, as a night route is by
 // day. It would be wrong to say that this receiver is not notified.
 static bool has_unmuted_same_key_route(const struct route *route, const struct route_list *all,
@@ -102,7 +94,7 @@ static bool has_unmuted_same_key_route(const struct route *route, const struct r
     bool is_muted = muting_is_on(route, env, env_now(env));
     for (size_t i = 0; is_muted && i < all->count; i++) {
         const struct route *other = all->items[i];
-        if (serves_alike(route, other) && !muting_is_on(other, env, env_now(env)))
+        if (routes_serve_alike(route, other) && !muting_is_on(other, env, env_now(env)))
             return true;
     }
     return false;
@@ -200,50 +192,8 @@ static void rank_alert(void *owner, struct alert *a, UNUSED time_ns now)
 
 // ---- the response ------------------------------------------------------------------------------
 
-// Returns the first time from `t` on that no silence of the alert covers, pending ones included.
-static time_ns find_unsilenced(struct why_call *c, const struct alert *a, time_ns t)
-{
-    VEC(const struct silence *) later = {0};
-    struct silences_cursor at = {0};
-    for (const struct silence *s; (s = silences_next(c->r->am->silences, &at));) {
-        if (s->ends_at > t && silence_matches(s, a->labels))
-            vec_push_in(&later, &c->scratch, s);
-    }
-    for (size_t round = 0; round < CHAINED_SILENCES_MAX; round++) {
-        time_ns end = t;
-        for (size_t i = 0; i < later.count; i++) {
-            if (later.items[i]->starts_at <= t)
-                end = MAX(end, later.items[i]->ends_at);
-        }
-        if (end == t)
-            return t;
-        t = end;
-    }
-    return TIME_MAX;
-}
-
-// Returns the first time from `t` on at which some route may notify the answer's receiver of the
-// alert, or TIME_MAX. If a silence ends at 02:00, and all routes to the receiver are muted from
-// 22:00 to 08:00, the receiver is not notified until 08:00.
-static time_ns find_unsuppressed(struct why_call *c, const struct alert *a,
-                                 const struct route *route, time_ns t)
-{
-    struct am *am = c->r->am;
-    defer(route_list_done) struct route_list routes = {0};
-    route_match_with_fallbacks(am->runtime->config->route, a->labels, &routes);
-    time_ns unsilenced_at = find_unsilenced(c, a, t), first = TIME_MAX;
-    if (unsilenced_at == OVERLAY_SILENCE_NO_END)
-        return TIME_MAX;
-    for (size_t i = 0; i < routes.count && first > unsilenced_at; i++) {
-        if (!serves_alike(route, routes.items[i]))
-            continue;
-        time_ns unmuted_at = pages_unmuted_at(routes.items[i], am->env, unsilenced_at);
-        first = MIN(first, unmuted_at);
-    }
-    return first;
-}
-
-// Moves the end of each wait or suppression past the silences and time intervals that follow it.
+// Moves the end of each wait for a flush, or of a suppression, past the silences and time intervals
+// that follow it.
 static void allow_for_muting(struct why_call *c, const struct alert *a,
                              struct alert_answers answers)
 {
@@ -251,10 +201,12 @@ static void allow_for_muting(struct why_call *c, const struct alert *a,
         struct alert_answer *answer = &answers.items[i];
         if (!answer->until || answer->state == ANSWER_UNNEEDED) // an acknowledgement ends on time
             continue;
-        time_ns end = find_unsuppressed(c, a, answer->route, answer->until);
-        if (end > answer->until && answer->state != ANSWER_SUPPRESSED)
+        if (answer->state == ANSWER_SCHEDULED) // its forecast has allowed for them
+            continue;
+        time_ns end = forecast_unsuppressed(c->r->am, a, answer->route, answer->until);
+        if (end != answer->until && answer->state != ANSWER_SUPPRESSED)
             answer->detail = S("A silence or a time interval will delay the notification");
-        answer->until = end == TIME_MAX ? 0 : end;
+        answer->until = end;
     }
 }
 

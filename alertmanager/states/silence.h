@@ -237,6 +237,12 @@ struct silence_ids {
 // garbage collection finds that it holds the only one.
 bool silences_mutes(struct silences *s, struct labels *l, struct silence_ids *ret);
 
+// Returns the first time from `t` on that no active or pending silence of the label set covers.
+// It is TIME_MAX if 20 or more silences follow each other without a gap.
+time_ns silences_first_gap(struct silences *s, struct labels *l, time_ns t);
+// Returns when the first pending silence of the label set begins, or TIME_MAX.
+time_ns silences_next_start(struct silences *s, struct labels *l);
+
 // Returns all silences in insertion order, in an array in `mem`.
 const struct silence **silences_list(struct silences *s, struct arena *mem, size_t *ret_count);
 

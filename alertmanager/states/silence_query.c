@@ -2,6 +2,8 @@
 // Queries on the silence store.
 #include "alertmanager/states/silence_internal.h"
 
+#define CHAINED_SILENCES_MAX 20
+
 const struct silence *silences_find(struct silences *s, str id)
 {
     silences_follow_occurrences(s, env_now(s->env));
@@ -18,15 +20,21 @@ const struct silence *silences_next(struct silences *s, struct silences_cursor *
     return slot ? &slot->stored->pub : NULL;
 }
 
-bool silences_mutes(struct silences *s, struct labels *l, struct silence_ids *ret)
+// Returns the pending and active silences that match. The array is valid until the next call.
+static struct silence_slot *const *find_matching(struct silences *s, struct labels *l, time_ns now,
+                                                 size_t *ret_count)
 {
-    time_ns now = env_now(s->env);
     silence_index_advance(&s->index, &s->store.items, now);
     if (s->configured.slots.count > 0) // this runs for each alert of each flush
         silences_follow_occurrences(s, now);
-    time_ns ends_at = now;
+    return silence_index_match(&s->index, l, ret_count);
+}
+
+bool silences_mutes(struct silences *s, struct labels *l, struct silence_ids *ret)
+{
+    time_ns now = env_now(s->env), ends_at = now;
     size_t matched;
-    struct silence_slot *const *slots = silence_index_match(&s->index, l, &matched);
+    struct silence_slot *const *slots = find_matching(s, l, now, &matched);
     s->muting.count = 0;
     for (size_t i = 0; i < matched; i++) {
         const struct silence *silence = &slots[i]->stored->pub;
@@ -38,6 +46,37 @@ bool silences_mutes(struct silences *s, struct labels *l, struct silence_ids *re
     if (ret)
         *ret = (struct silence_ids){s->muting.items, s->muting.count, ends_at};
     return s->muting.count > 0;
+}
+
+time_ns silences_first_gap(struct silences *s, struct labels *l, time_ns t)
+{
+    size_t matched;
+    struct silence_slot *const *slots = find_matching(s, l, env_now(s->env), &matched);
+    for (size_t round = 0; round < CHAINED_SILENCES_MAX; round++) {
+        time_ns end = t;
+        for (size_t i = 0; i < matched; i++) {
+            const struct silence *silence = &slots[i]->stored->pub;
+            if (silence->starts_at <= t)
+                end = MAX(end, silence->ends_at);
+        }
+        if (end == t)
+            return t;
+        t = end;
+    }
+    return TIME_MAX;
+}
+
+time_ns silences_next_start(struct silences *s, struct labels *l)
+{
+    time_ns now = env_now(s->env), first = TIME_MAX;
+    size_t matched;
+    struct silence_slot *const *slots = find_matching(s, l, now, &matched);
+    for (size_t i = 0; i < matched; i++) {
+        const struct silence *silence = &slots[i]->stored->pub;
+        if (silence_state(silence, now) == SILENCE_PENDING)
+            first = MIN(first, silence->starts_at);
+    }
+    return first;
 }
 
 const struct silence **silences_list(struct silences *s, struct arena *mem, size_t *ret_count)

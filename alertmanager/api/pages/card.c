@@ -252,9 +252,7 @@ static void check_episode(struct card *c, struct am *am, const struct route *rou
             d->pending++;
         }
     }
-    time_ns due_at = pages_due_at(am, r->live, e->alert);
-    if (due_at && (!r->due_at || due_at < r->due_at))
-        r->due_at = due_at;
+    forecast_keep_first(&r->due, forecast_wait(am, r->live, e->alert, e->is_acknowledged));
 }
 
 bool card_check_deliveries(struct card *c, struct am *am, const struct route *root)

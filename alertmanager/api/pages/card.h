@@ -9,6 +9,7 @@
 // Thread: core. Memory: CARD_BYTES, plus CARD_BYTES_PER_ALERT for each alert.
 #pragma once
 #include "alertmanager/api/pages/breakdown.h"
+#include "alertmanager/api/pages/forecast.h"
 #include "base/core/containers/heap.h"
 #include "base/core/containers/vec.h"
 #include "base/model/severity.h"
@@ -58,7 +59,7 @@ struct card_route {
     const struct route *route;
     // The card's alerts on this route. A fallback route has only those that need the fallback.
     size_t count, suppressed;
-    time_ns due_at; // when the first of them escalates or falls back; 0: none is waiting
+    struct forecast due;                    // when the first of them escalates or falls back
     struct labels *groups[CARD_GROUPS_MAX]; // references to the labels of their first groups
     size_t group_count;
     bool lacks_groups;

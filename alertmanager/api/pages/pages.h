@@ -121,12 +121,6 @@ struct pages_notification {
 // Returns the latest notification about a group to the receiver's i-th integration, by any peer.
 struct pages_notification pages_last_notification(struct am *am, const struct route *route,
                                                   const struct labels *labels, size_t i);
-// Returns the first time from `t` on at which the route is not muted, or TIME_MAX if none is found.
-time_ns pages_unmuted_at(const struct route *r, struct env *env, time_ns t);
-// Returns when the group of an escalation or a fallback notifies the alert if nothing changes, or 0
-// if the alert does not wait for that. An escalation that has already notified the alert waits
-// again after a reminder. `live` may be NULL.
-time_ns pages_due_at(struct am *am, const struct group *live, const struct alert *a);
 void pages_put_integration(struct json_writer *w, str kind, uint32_t idx); // "webhook[0]"
 
 // ---- between peers (pages_members.c) -----------------------------------------------------------

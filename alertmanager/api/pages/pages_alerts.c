@@ -139,8 +139,7 @@ static void put_route(struct json_writer *w, struct am *am, const struct card_ro
     json_member_str(w, "receiver", r->route->receiver->name);
     json_member_flag(w, "isEscalation", r->route->is_escalation);
     json_member_flag(w, "isFallback", r->route->primary != NULL);
-    if (r->due_at)
-        pages_put_time(w, "dueAt", r->due_at);
+    forecast_put(w, r->due);
     json_member_u64(w, "count", r->count);
     json_member_u64(w, "suppressed", r->suppressed);
     json_member_labels(w, "groupLabels", r->groups[0]);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /api/v2/pages/why: one group's latest notifications, its next flush, and what each peer has
 // decided.
+#include "alertmanager/api/pages/forecast.h"
 #include "alertmanager/api/pages/pages.h"
 #include "base/text/codec/cursor.h"
 #include "notify/ledger/plan.h"
@@ -46,15 +47,18 @@ static void put_integration(struct json_writer *w, struct web_request *r,
 // Writes the length of the route's wait, and when the next alert of the group has served it.
 static void put_wait(struct json_writer *w, struct am *am, const struct pages_group *g)
 {
-    time_ns first = TIME_MAX;
-    for (size_t i = 0; g->live && i < group_alert_count(g->live); i++) {
-        time_ns due_at = pages_due_at(am, g->live, group_alert_at(g->live, i).alert);
-        if (due_at)
-            first = MIN(first, due_at);
+    struct forecast first = {0};
+    time_ns now = env_now(am->env);
+    bool may_notify = g->live && !muting_is_on(g->route, am->env, now);
+    for (size_t i = 0; may_notify && i < group_alert_count(g->live); i++) {
+        const struct alert *a = group_alert_at(g->live, i).alert;
+        struct api_alert_status status;
+        api_alert_status(am, a, now, &status);
+        if (status.silenced_by.count == 0 && !status.inhibited_by)
+            forecast_keep_first(&first, forecast_wait(am, g->live, a, status.ack != NULL));
     }
     pages_put_time(w, "wait", g->route->wait);
-    if (first != TIME_MAX)
-        pages_put_time(w, "dueAt", first);
+    forecast_put(w, first);
     if (g->route->primary)
         json_member_str(w, "fallbackOf", g->route->primary->receiver->name);
 }
