@@ -138,7 +138,7 @@ class EitherServer:
         self.go("groups?state=nomatch")
         self.page.wait_text("3 rules in 1 group")
         self.assertEqual(self.texts(".rule b"), ["Misspelt", "NoSuchJob", "Share"])
-        self.page.wait_text("does not check each selector")
+        self.page.wait_text("such as one side of")
         self.check_looks("nomatch")
         self.go_to_rule("Misspelt")
         self.page.wait_text("The expression matches no series")

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whether rules match any series. If the datasource does not report that, the server is asked for one group at a time.
+// Whether rules find the series that they need. The server is asked for one group at a time.
 import * as api from "./api.js";
 import { h } from "./dom.js";
 import { hasHappened } from "./parts.js";
@@ -10,12 +10,12 @@ const PAUSE_PER_LOAD = 10; // so an open page keeps the datasource busy for a te
 
 export const NO_MATCH_CAUSES = "That is normal for a series that exists only at times, such as a count of errors. " +
     "Otherwise a name may be misspelt, or the data may be missing.";
-export const NO_MATCH_LIMIT = "“No match” does not check each selector. If one part of an expression finds series, " +
-    "a misspelt name in another part can go unnoticed.";
+export const NO_MATCH_LIMIT = "“No match” lists the rules that cannot have a result. It misses a misspelt name in a part that " +
+    "a rule can do without, such as one side of “or”. To look for those, run the live checks on a rule's page.";
 
 /** A filter that finds no logs is the normal state of a rule. @param {Rule} r */
 const isInDoubt = (r) => r.health === "ok" && hasHappened(r.lastEvaluation) && ["inactive", "ok"].includes(r.state) &&
-    r.lastSamples === 0 && r.lastSeriesFetched === undefined && r.datasourceType !== "vlogs";
+    r.lastSamples === 0 && r.lastSeriesFetched !== 0 && r.datasourceType !== "vlogs";
 
 /** @param {Rule} r */
 const keyOf = (r) => `${r.group_id} ${r.id}`;
@@ -24,15 +24,17 @@ const keyOf = (r) => `${r.group_id} ${r.id}`;
 export const viewMatchError = (error) => error && h("p.warning", null, "It is not known whether this rule matches any series: " + error);
 
 export class Matches {
-    /** @type {Map<string, string>} */ states = new Map(); // of the rules that have been asked about
+    /** @type {Map<string, string>} */ states = new Map(); // from the responses
     /** @type {Map<string, string | undefined>} */ errors = new Map(); // why a state is unknown
+    /** @type {Set<string>} */ asked = new Set();
     isLoading = false;
     dueAt = 0;
 
     /** The API calls a rule inactive or ok before its first evaluation too. @param {Rule} r */
     stateOf(r) {
         if (isInDoubt(r)) {
-            return this.states.get(keyOf(r)) ?? "unknown";
+            // If the datasource has counted series for the rule, only one of several selectors can lack them, which is rare.
+            return this.states.get(keyOf(r)) ?? (r.lastSeriesFetched ? r.state : "unknown");
         }
         return hasHappened(r.lastEvaluation) || ["firing", "pending", "unhealthy"].includes(r.state) ? r.state : "unevaluated";
     }
@@ -47,8 +49,10 @@ export class Matches {
     async ask(rules) {
         const began = Date.now();
         let failure;
+        rules.forEach((r) => this.asked.add(keyOf(r)));
         const found = await api.matches(rules[0].group_id).catch((problem) => { failure = problem.message; });
-        for (const r of rules) {
+        // A failure does not put in doubt what the datasource has reported with an evaluation.
+        for (const r of rules.filter((rule) => found || !rule.lastSeriesFetched)) {
             const error = found ? found.errors[r.id] : failure;
             this.errors.set(keyOf(r), error);
             this.states.set(keyOf(r), !found || error ? "unknown" : found.unmatched.includes(r.id) ? "nomatch" : r.state);
@@ -63,7 +67,7 @@ export class Matches {
         }
         const isDue = Date.now() >= this.dueAt;
         const wanted = groups.map((rules) => rules.filter((r) => isInDoubt(r) && r.datasourceType === "prometheus"))
-            .filter((rules) => rules.some((r) => isDue || !this.states.has(keyOf(r))));
+            .filter((rules) => rules.some((r) => isDue || !this.asked.has(keyOf(r))));
         this.isLoading = true;
         let busyMs = 0;
         for (const rules of wanted) {

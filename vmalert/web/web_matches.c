@@ -20,6 +20,7 @@ struct matches { // allocated in the exchange's arena
     struct http_exchange *x;
     struct rule_files *files; // keeps `group` alive
     const struct group_conf *group;
+    bool *has_fetched_series; // for each rule: the datasource has reported that with its result
     struct query *query;
     struct rule_range asked;          // the rules of `query`
     VEC(struct rule_range) remaining; // the next one is last
@@ -82,13 +83,30 @@ static bool put_need(struct buf *out, const struct mql_expr *e)
            put_needs(out, e->call.args, e->call.count, is_union);
 }
 
+static void count_selector(void *count, const struct mql_expr *e,
+                           UNUSED const struct mql_modifier *m)
+{
+    *(size_t *)count += e && e->kind == MQL_SELECTOR;
+}
+
+static bool has_several_selectors(const struct mql_expr *root)
+{
+    size_t count = 0;
+    mql_visit(root, count_selector, &count);
+    return count > 1;
+}
+
 // Extends the query by a series with the rule's ID, which exists if the rule lacks series.
-static void put_rule(struct buf *out, const struct rule_conf *rule)
+static void put_rule(struct buf *out, const struct rule_conf *rule, bool has_fetched_series)
 {
     defer(arena_done) struct arena mem = {0};
     struct buf need = {.mem = &mem};
     const struct mql_expr *root = mql_parse(rule->expr, &mem, &(struct err)ERR_INIT);
-    if (root && put_need(&need, root))
+    if (!root)
+        return;
+    if (has_fetched_series && !has_several_selectors(root)) // its only selector has found them
+        return;
+    if (put_need(&need, root))
         buf_printf(out, " or label_replace(vector(1) unless %.*s, \"rule\", \"%llu\", \"\", \"\")",
                    STR(buf_str(&need)), (unsigned long long)rule->id);
 }
@@ -181,12 +199,12 @@ static void on_result(void *owner, const struct query_outcome *outcome, const st
 }
 
 // Writes the query for as many rules of the range as fit, and returns the end of those.
-static size_t put_query(struct buf *out, const struct group_conf *g, struct rule_range range)
+static size_t put_query(struct buf *out, const struct matches *m, struct rule_range range)
 {
     buf_put(out, S("vector(0)"));
     for (size_t i = range.from; i < range.to; i++) {
         size_t before = out->n;
-        put_rule(out, &g->rules[i]);
+        put_rule(out, &m->group->rules[i], m->has_fetched_series[i]);
         if (out->n > GRAPH_QUERY_BYTES_MAX && i > range.from) {
             out->n = before;
             return i;
@@ -204,7 +222,7 @@ static void ask_next(struct matches *m)
     struct vmalert *v = m->v;
     struct buf expr = {.mem = m->x->mem};
     struct rule_range *next = &m->remaining.items[m->remaining.count - 1];
-    m->asked = (struct rule_range){next->from, put_query(&expr, m->group, *next)};
+    m->asked = (struct rule_range){next->from, put_query(&expr, m, *next)};
     next->from = m->asked.to;
     m->remaining.count -= next->from == next->to;
     time_ns ts = group_query_ts(m->group, v->shared.eval_delay, env_now(v->env));
@@ -217,8 +235,12 @@ static void start(struct vmalert *v, struct http_exchange *x, const struct group
 {
     struct matches *m = arena_new(x->mem, struct matches);
     *m = (struct matches){.v = v, .x = x, .files = rule_files_ref(g->files), .group = g->conf};
-    if (g->conf->rule_count > 0)
-        vec_push_in(&m->remaining, x->mem, (struct rule_range){0, g->conf->rule_count});
+    const struct rule_range all = {0, g->conf->rule_count};
+    m->has_fetched_series = arena_array(x->mem, bool, all.to);
+    for (size_t i = 0; i < MIN(all.to, g->rule_count); i++) // a resting group has no rules
+        m->has_fetched_series[i] = any_rule_base(&g->rules[i])->last_series_fetched > 0;
+    if (all.to > 0)
+        vec_push_in(&m->remaining, x->mem, all);
     list_append(&v->web.matches, &m->link);
     env_timer_start(v->env, &m->timeout, WEB_MATCHES_TIMEOUT, on_timeout, m);
     ask_next(m);

@@ -3,9 +3,10 @@
 //
 // A rule lacks series if a selector that it needs finds none, such as either side of `a / b`.
 //
-// A recent VictoriaMetrics reports that with each evaluation. With Prometheus, a misspelt metric
-// looks like a condition that does not hold, so the web UI asks. One query covers as many rules of
-// the group as fit into it.
+// With Prometheus, a misspelt metric looks like a condition that does not hold, so the web UI asks.
+// A recent VictoriaMetrics reports with each evaluation how many series the whole expression has
+// fetched. That spares the question about a rule with one selector. One query covers as many rules
+// of the group as fit into it.
 #pragma once
 #include "vmalert/wiring/vmalert.h"
 
