@@ -171,7 +171,7 @@ struct ledger_record *group_record(const struct group *g, size_t i);
 // page for an earlier, acknowledged outage does not count.
 bool outage_is_sent(struct acks *acks, const struct alert *a, const struct ledger_episode *e);
 // Returns when the group of an escalation or a fallback is due to notify the alert, which may be in
-// the past. It is far in the past if the escalation has no further page for the alert. Returns 0 if
+// the past. It is far in the past if the group has no further page for the alert. Returns 0 if
 // no wait runs for it.
 time_ns group_due_at(const struct group *g, const struct labels *labels);
 

@@ -164,6 +164,13 @@ bool delivery_has_request(const struct ledger_record *r)
     return r->sender && r->sender->state >= CONNECTING;
 }
 
+mono_ns delivery_retry_at(const struct ledger_record *r)
+{
+    const struct delivery *d = r->sender;
+    bool will_retry = d && d->state == AWAIT_RETRY && d->retries.next_at < d->opt.deadline;
+    return will_retry ? d->retries.next_at : MONO_NEVER;
+}
+
 bool delivery_may_overtake(const struct ledger_record *r, const struct ledger_episode *e)
 {
     return r->sender && r->sender->attempt.request &&

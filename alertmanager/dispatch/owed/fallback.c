@@ -11,11 +11,13 @@
 // a page. The ledger is stored, replicated, and kept over edits, so none of these restarts `after`.
 // groups/groups.h explains the words.
 #include "alertmanager/dispatch/owed/owed.h"
+#include "notify/delivery/delivery.h"
 
 struct undelivered_page { // what the destinations of the primary receiver are owed about one alert
     const struct group *fallback;
     uint64_t hash;
     bool exists;        // a page is owed, although perhaps only after group_wait or an inhibition
+    bool owes_firing;   // and not only a reminder
     mono_ns since;      // the earliest flush that has found it due; MONO_NEVER: none yet
     time_ns changed_at; // when an episode began that the fallback has not got; 0: none
 };
@@ -58,6 +60,7 @@ static void add_record_and_mark_fallen_back(struct undelivered_page *page, struc
     // Only a reminder is owed. It falls back while the alert fires, but not once it has resolved.
     if (!episode_owes_firing(&e))
         return;
+    page->owes_firing = true;
     if (e.stage == STAGE_FALLEN_BACK) // the fallback has got this page, and must not get it again
         return;
 
@@ -97,10 +100,59 @@ static struct undelivered_page undelivered_page_of(const struct group *g,
     return page;
 }
 
-mono_ns fallback_due_at(const struct group *g, const struct labels *labels)
+static mono_ns fallback_due_at(const struct group *g, const struct labels *labels)
 {
     return add_saturated(undelivered_page_of(g, labels, labels_xxh64(labels)).since,
                          g->route->wait);
+}
+
+// Returns whether every destination of the fallback has the alert, or is being retried with it.
+static bool has_fallen_back(const struct group *g, const struct alert *a, uint64_t hash)
+{
+    for (size_t i = 0; i < g->notify.integration_count; i++) {
+        const struct ledger_episode *e = ledger_episode(group_record(g, i), hash);
+        if (!outage_is_sent(g->dispatcher->opt.acks, a, e) && !episode_owes_firing(e))
+            return false;
+    }
+    return true;
+}
+
+// Returns by when each destination that is owed a page has decided anew what to send.
+static mono_ns next_plan_at(const struct group *primary, uint64_t hash)
+{
+    mono_ns last_retry_at = TIME_MIN;
+    const struct ledger_record *r;
+    for (size_t i = 0; (r = group_next_record(primary, &i)) != NULL;) {
+        if (episode_owed_since(ledger_episode(r, hash)))
+            last_retry_at = MAX(last_retry_at, delivery_retry_at(r));
+    }
+    return primary ? MIN(last_retry_at, group_next_tick(primary)) : MONO_NEVER;
+}
+
+// The API and the web UI show this time. No notification depends on it.
+mono_ns fallback_page_at(const struct group *g, const struct labels *labels)
+{
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    const struct group_entry *m = group_find_entry(g, labels);
+    const struct undelivered_page page = undelivered_page_of(g, labels, labels_xxh64(labels));
+    mono_ns due_at = add_saturated(page.since, g->route->wait);
+    time_ns now = env_now(opt->env);
+    if (due_at == MONO_NEVER || !m || alert_is_resolved(m->alert, now))
+        return due_at;
+
+    // A fallback that has the alert gets its reminders like an ordinary route, without a wait.
+    if (has_fallen_back(g, m->alert, page.hash))
+        return TIME_MIN;
+    // A reminder fails at 10:00, and the alert is acknowledged again at 10:01. The primary's next
+    // retry or flush drops the reminder. If that comes before 10:05, nothing falls back.
+    bool is_reminder_needless = !page.owes_firing && acks_covering(opt->acks, m->alert, now);
+    if (is_reminder_needless && next_plan_at(fallback_primary(g), page.hash) < due_at)
+        return MONO_NEVER;
+    // The primary has been owed a page since an earlier outage, so the wait was over before the
+    // alert returned. The page then goes with the fallback's next flush.
+    if (m->mark.is_fallback_due && due_at <= group_mono_now(g))
+        return group_next_tick(g);
+    return due_at;
 }
 
 // Records in the primary's episodes that the alert has resolved. A primary group that waits for its

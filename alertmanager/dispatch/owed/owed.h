@@ -116,7 +116,7 @@ struct group *fallback_primary(const struct group *g); // or NULL
 // These three are like the functions of an escalation (rules/rules.h).
 void fallback_apply(const struct group *g, struct notify_alert *a);
 bool fallback_keeps_resolved(const struct group *g, const struct labels *labels);
-mono_ns fallback_due_at(const struct group *g, const struct labels *labels);
+mono_ns fallback_page_at(const struct group *g, const struct labels *labels);
 void group_put_fallback_reason(struct notify_group *n, struct buf *out);
 
 // ---- postponed.c -------------------------------------------------------------------------------
