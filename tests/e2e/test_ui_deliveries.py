@@ -3,11 +3,13 @@
 
 import json
 import os
+import socket
 import unittest
 from datetime import UTC, datetime, timedelta
+from urllib.parse import quote
 
 import history_journal
-from harness import alert, request, rfc3339, wait_for
+from harness import alert, am_config, request, rfc3339, wait_for
 from night import PageTest, silence
 
 MINUTE_NS = 60 * 10**9
@@ -92,6 +94,31 @@ class Deliveries(PageTest):
 
         wait_for("the card's time", lambda: announced() == [None, ends.timestamp() * 1000])
         self.assertEqual(datetime.fromisoformat(self.answer(am, "lead")["until"]), ends)
+
+    def test_a_pending_silence_makes_the_cards_time_only_the_earliest(self):
+        config = self.config({"continue": True}, {"receiver": "lead", "escalation": True, "group_wait": "1h"})
+        am = self.alertmanager("pending", config).start()
+        silence(am, "planned", starts_in=1800, alertname="Planned")
+        am.post_alerts([alert("Planned")])
+        self.page.go(f"http://{am.address}/#/alerts")
+        self.page.wait_text("or later to lead", ".card")
+        self.page.go(f"http://{am.address}/#/why?route={quote(self.answer(am, 'lead')['route'])}&filter={{alertname=Planned}}")
+        self.page.wait_text("or later, because of a silence")
+
+    def test_a_pager_that_never_responds_is_failing(self):
+        pager = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        am = self.alertmanager("hanging", am_config(f"http://127.0.0.1:{pager.getsockname()[1]}", group_wait="0s")).start()
+        self.addCleanup(pager.close)  # before the server stops, which would await the response
+        am.post_alerts([alert("Hanging")])
+        self.page.go(f"http://{am.address}/#/alerts")
+        self.page.wait_text("not notified yet", ".card")
+        wait_for("the request to hang", lambda: "hangs" in am.get("/api/v2/pages/failures").text)
+        self.page.wait_text("failing since", ".card")
+        self.page.click("Why")
+        self.page.wait_text("the request hangs", ".verdict")
+        self.page.go(f"http://{am.address}/#/routes?filter={{alertname=Hanging}}")
+        self.page.wait_text("Routed to", ".verdict")
+        self.page.wait_text("the request hangs", ".verdict")
 
     def test_a_silence_that_follows_another_counts(self):
         am = self.alertmanager("chain", self.config()).start()

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Alerts fire and resolve, people acknowledge and silence them, and a chat fails at times. After
-// each step, the simulation reads the responses behind the cards and Why, and checks them:
+// Alerts fire and resolve, people acknowledge and silence them, and a chat fails at times. Some
+// silences begin later, and some routes have time intervals. After each step, the simulation reads
+// the responses behind the cards and Why, and checks them:
 //
-// - A card and Why give the same time for an escalation.
-// - If nobody acts before that time, the person is paged then. No escalation comes unannounced.
+// - A card, Why and amtool give the same time for an escalation or a fallback.
+// - If nobody acts before that time, the person is paged then. If the card says "or later", the
+//   person is not paged before. No escalation or fallback comes unannounced.
 // - The last notification that Why names is the last one that the person has got.
 //
 // In the end, the report has as many pages and repeats as the people have counted.
@@ -21,12 +23,18 @@
 #define ACTION_PERCENT   5 // of the steps, for each alert
 #define ACK_ID_BYTES_MAX 64
 
+struct announced {           // what the card has said about one person since the last action
+    time_ns due_at, said_at; // 0: nothing
+    time_ns earliest_at;     // the latest of the times with "or later"; 0: none
+    time_ns open_at;         // when the card last said "or later", or "muted"
+};
+
 struct watched { // one alert
     bool is_firing;
     time_ns starts_at, acted_at;
     char ack_id[ACK_ID_BYTES_MAX]; // of the latest acknowledgement, until it is undone
     time_ns ack_ends_at;
-    time_ns due_at[PERSON_COUNT];   // what the card has announced since the last action; 0: nothing
+    struct announced announced[PERSON_COUNT];
     time_ns paged_at[PERSON_COUNT]; // the latest page that was checked
 };
 
@@ -101,14 +109,20 @@ static void undo(struct shift *s, size_t alert)
 
 static void silence(struct shift *s, size_t alert)
 {
-    time_ns ends_at = now_of(s) + draw_seconds(&s->rand, DUR_MINUTES(1), DUR_MINUTES(8));
-    trace(s, "is silenced", alert);
+    bool is_pending = draw_chance(&s->rand, 40);
+    time_ns starts_at =
+        now_of(s) + (is_pending ? draw_seconds(&s->rand, DUR_MINUTES(1), DUR_MINUTES(8)) : 0);
+    time_ns ends_at = starts_at + draw_seconds(&s->rand, DUR_MINUTES(1), DUR_MINUTES(8));
+    if (seeds_log_level())
+        fprintf(stderr, "%9.2f alert %zu is silenced in %.0f s, for %.0f s\n",
+                dur_to_seconds(sim_now(s->site.world)), alert,
+                dur_to_seconds(starts_at - now_of(s)), dur_to_seconds(ends_at - starts_at));
     site_call(&s->site, "POST", S("silences"),
               arena_printf(&s->site.mem,
                            "{\"matchers\":[{\"name\":\"n\",\"value\":\"%zu\",\"isRegex\":false}],"
                            "\"startsAt\":\"%.*s\",\"endsAt\":\"%.*s\",\"createdBy\":\"me\","
                            "\"comment\":\"work\"}",
-                           alert, STR(time_text(s, now_of(s))), STR(time_text(s, ends_at))));
+                           alert, STR(time_text(s, starts_at)), STR(time_text(s, ends_at))));
 }
 
 static void act(struct shift *s, size_t alert)
@@ -124,7 +138,14 @@ static void act(struct shift *s, size_t alert)
     else
         silence(s, alert);
     w->acted_at = now_of(s);
-    memset(w->due_at, 0, sizeof(w->due_at));
+    memset(w->announced, 0, sizeof(w->announced));
+}
+
+static void switch_chat(struct shift *s)
+{
+    s->site.is_chat_down = !s->site.is_chat_down;
+    for (size_t alert = 0; alert < ALERT_COUNT; alert++)
+        trace(s, s->site.is_chat_down ? "loses the chat" : "has the chat again", alert);
 }
 
 // ---- the cards and Why -------------------------------------------------------------------------
@@ -141,7 +162,7 @@ static bool is_near(time_ns a, time_ns b, dur_ns tolerance)
     return a - b <= tolerance && b - a <= tolerance;
 }
 
-// Returns the route to a person on the card of a firing alert.
+// Returns the route to a person on the card of a firing alert, or NULL for a needless fallback.
 static const json *route_on_card(struct shift *s, const json *survey, size_t alert, enum person p)
 {
     str number = arena_printf(&s->site.mem, "%zu", alert);
@@ -153,6 +174,8 @@ static const json *route_on_card(struct shift *s, const json *survey, size_t ale
                 return route;
         }
     }
+    if (p == BACKUP)
+        return NULL;
     panic("no card of alert %zu has a route to %s", alert, person_name(p));
 }
 
@@ -169,49 +192,122 @@ static const json *ask_why(struct shift *s, const json *route, size_t alert)
     return site_call(&s->site, "GET", buf_str(&path), S(""));
 }
 
+// Returns the time of amtool's answer about a person, if that answer is "scheduled".
+static time_ns ask_amtool(struct shift *s, size_t alert, enum person p)
+{
+    str path = arena_printf(&s->site.mem, "why?filter=n=%zu&receiver=%s", alert, person_name(p));
+    const json *found = json_first(json_get(site_call(&s->site, "GET", path, S("")), S("alerts")));
+    json_each (answer, json_get(found, S("destinations"))) {
+        struct zoned_time until;
+        if (str_eq(json_str(json_get(answer, S("state"))), S("scheduled")) &&
+            time_parse_rfc3339(json_str(json_get(answer, S("until"))), &until))
+            return until.t;
+    }
+    return 0;
+}
+
+// If the pager shows the alert already and the chat has missed it, only the chat gets the page.
+static bool was_page_for_chat_only(const struct shift *s, size_t alert, enum person p, time_ns at)
+{
+    const struct phone *phone = &s->site.phones[p];
+    if (!phone->paged_at[alert] || phone->notified_at[alert] != phone->paged_at[alert])
+        return false;
+    for (size_t i = 0; i < phone->chat_tries[alert].count; i++) {
+        if (is_near(phone->chat_tries[alert].items[i], at, TOLERANCE))
+            return true;
+    }
+    return false;
+}
+
+static void check_new_page(struct shift *s, size_t alert, enum person p, bool is_as_announced)
+{
+    const struct watched *w = &s->alerts[alert];
+    const struct announced *said = &w->announced[p];
+    time_ns paged_at = s->site.phones[p].paged_at[alert];
+    // A webhook cannot tell a reminder from a repeat, except by the time since the last page.
+    if (s->site.phones[p].was_repeat[alert] &&
+        paged_at - w->paged_at[p] >= s->site.plan.repeat_interval - TOLERANCE)
+        return;
+    if (p == BACKUP && s->site.phones[p].was_repeat[alert]) // its reminders await no wait
+        return;
+    if (paged_at - w->acted_at < STEP + TOLERANCE) // no card was read in between
+        return;
+    if (paged_at < said->earliest_at - TOLERANCE)
+        panic("%s is paged for alert %zu before the earliest time", person_name(p), alert);
+    if (p == BACKUP && !w->is_firing) // a resolved alert has no card
+        return;
+    if (!is_as_announced && paged_at - said->open_at > STEP + TOLERANCE)
+        panic("%s is paged for alert %zu, which the card did not say", person_name(p), alert);
+}
+
 static void check_announcement(struct shift *s, size_t alert, enum person p)
 {
     struct watched *w = &s->alerts[alert];
-    time_ns paged_at = s->site.phones[p].paged_at[alert], due_at = w->due_at[p];
+    time_ns paged_at = s->site.phones[p].paged_at[alert], due_at = w->announced[p].due_at;
     bool is_as_announced = due_at && is_near(paged_at, due_at, TOLERANCE);
-    // If the pager has the alert and the chat has missed it, only the chat gets the page.
-    bool is_for_chat = s->site.phones[p].chat_tried_at[alert] >= due_at - TOLERANCE;
-    if (due_at && due_at + TOLERANCE < now_of(s) && !is_as_announced && !is_for_chat)
+    bool is_over = due_at && due_at + TOLERANCE < now_of(s);
+    // The card announces a fallback "unless delivered".
+    bool was_delivered =
+        p == BACKUP && s->site.phones[ON_CALL].chat_paged_at[alert] >= w->announced[p].said_at;
+    if (is_over && !is_as_announced && !was_delivered &&
+        !was_page_for_chat_only(s, alert, p, due_at))
         panic("%s is not paged for alert %zu when the card said", person_name(p), alert);
 
-    bool is_new = paged_at != w->paged_at[p];
-    // A webhook cannot tell a reminder from a repeat, except by the time since the last page.
-    bool is_repeat = s->site.phones[p].was_repeat[alert] &&
-                     paged_at - w->paged_at[p] >= s->site.plan.repeat_interval - TOLERANCE;
-    bool follows_action = paged_at - w->acted_at < STEP + TOLERANCE; // no card was read in between
-    if (is_new && !is_repeat && !follows_action && !is_as_announced)
-        panic("%s is paged for alert %zu, which the card did not say", person_name(p), alert);
+    if (paged_at != w->paged_at[p])
+        check_new_page(s, alert, p, is_as_announced);
     w->paged_at[p] = paged_at;
-    if (is_as_announced || due_at + TOLERANCE < now_of(s))
-        w->due_at[p] = 0;
+    if (is_as_announced || is_over || was_delivered)
+        w->announced[p].due_at = 0;
+}
+
+static void note_announcement(struct shift *s, size_t alert, enum person p, const json *route)
+{
+    struct announced *said = &s->alerts[alert].announced[p];
+    time_ns due_at = time_in(route, "dueAt");
+    bool may_be_later = json_get(route, S("mayBeLater")) != NULL;
+    if (seeds_log_level() && due_at)
+        fprintf(stderr, "%9.2f alert %zu is due to %s in %.0f s%s\n",
+                dur_to_seconds(sim_now(s->site.world)), alert, person_name(p),
+                dur_to_seconds(due_at - now_of(s)), may_be_later ? " or later" : "");
+    if (may_be_later || json_first(json_get(route, S("intervals"))))
+        said->open_at = now_of(s);
+    if (may_be_later) {
+        said->earliest_at = MAX(said->earliest_at, due_at);
+    } else if (!said->due_at) { // the first counts, or the card could put it off again and again
+        said->due_at = due_at;
+        said->said_at = now_of(s);
+    }
+}
+
+static bool do_screens_agree(struct shift *s, const json *route, const json *why, size_t alert,
+                             enum person p)
+{
+    time_ns on_card = time_in(route, "dueAt"), in_why = time_in(why, "dueAt");
+    return is_near(on_card, in_why, DUR_SECONDS(1)) &&
+           is_near(on_card, ask_amtool(s, alert, p), DUR_SECONDS(1)) &&
+           !json_get(route, S("mayBeLater")) == !json_get(why, S("mayBeLater"));
 }
 
 static void read_screens(struct shift *s, const json *survey, size_t alert, enum person p)
 {
     const json *route = route_on_card(s, survey, alert, p);
-    time_ns notified_at = s->site.phones[p].notified_at[alert];
+    if (!route)
+        return;
+    note_announcement(s, alert, p, route);
+
     const json *why = ask_why(s, route, alert);
+    time_ns notified_at = s->site.phones[p].notified_at[alert];
     time_ns stated_at = time_in(json_first(json_get(why, S("integrations"))), "notifiedAt");
-    bool is_under_way = s->site.phones[p].notified_at[alert] > now_of(s) - DUR_SECONDS(1);
+    bool is_under_way = notified_at > now_of(s) - DUR_SECONDS(1);
     if (!is_under_way && stated_at && !is_near(stated_at, notified_at, DUR_SECONDS(1)))
         panic("Why names a notification that %s did not get", person_name(p));
 
-    time_ns on_card = time_in(route, "dueAt"), in_why = time_in(why, "dueAt");
-    if (MAX(on_card, in_why) < now_of(s) + DUR_SECONDS(1)) // it may have passed between the calls
+    // A wait or a silence may end between the calls, so a difference has to show twice.
+    if (p == ON_CALL || do_screens_agree(s, route, why, alert, p))
         return;
-    if (!is_near(on_card, in_why, DUR_SECONDS(1))) // a silence may have ended between the calls
-        on_card = time_in(route_on_card(s, ask_for_cards(s), alert, p), "dueAt");
-    if (!is_near(on_card, in_why, DUR_SECONDS(1)))
-        panic("the card of alert %zu and Why differ about %s", alert, person_name(p));
-
-    // The first announcement counts, or the card could put it off again and again.
-    if (!s->alerts[alert].due_at[p])
-        s->alerts[alert].due_at[p] = on_card;
+    route = route_on_card(s, ask_for_cards(s), alert, p);
+    if (route && !do_screens_agree(s, route, ask_why(s, route, alert), alert, p))
+        panic("the card of alert %zu, Why and amtool differ about %s", alert, person_name(p));
 }
 
 static void look(struct shift *s)
@@ -265,6 +361,15 @@ static void check_report(struct shift *s)
 
 // ---- a shift -----------------------------------------------------------------------------------
 
+static struct hourly_interval draw_interval(struct rand *r)
+{
+    bool mutes = draw_chance(r, 50);
+    size_t minutes = mutes ? draw_count(r, 1, 20) : draw_count(r, 10, 50);
+    size_t from = draw_count(r, 0, 59 - minutes);
+    return (struct hourly_interval){mutes ? INTERVAL_MUTES : INTERVAL_IS_ACTIVE, from,
+                                    from + minutes};
+}
+
 static struct site_plan draw_plan(uint64_t seed, struct rand *r)
 {
     struct site_plan p = {.seed = seed, .sends_resolved = draw_chance(r, 50)};
@@ -274,6 +379,12 @@ static struct site_plan draw_plan(uint64_t seed, struct rand *r)
     for (size_t i = 0; i < PERSON_COUNT; i++)
         p.intervals[i] = draw_seconds(r, DUR_SECONDS(45), DUR_MINUTES(5));
     p.repeat_interval = draw_seconds(r, DUR_MINUTES(15), DUR_MINUTES(40));
+    p.has_fallback = draw_chance(r, 50);
+    p.waits[BACKUP] = draw_seconds(r, DUR_MINUTES(1), DUR_MINUTES(4));
+    for (enum person to = ON_CALL; to < BACKUP; to++) {
+        if (draw_chance(r, 35))
+            p.time_intervals[to] = draw_interval(r);
+    }
     return p;
 }
 
@@ -289,7 +400,7 @@ static void run_seed(uint64_t seed, UNUSED void *ctx)
                 act(&s, alert);
         }
         if (draw_chance(&s.rand, 2))
-            s.site.is_chat_down = !s.site.is_chat_down;
+            switch_chat(&s);
         sim_run(s.site.world, STEP);
         look(&s);
         arena_clear(&s.site.mem);

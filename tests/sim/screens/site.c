@@ -6,7 +6,7 @@
 
 const char *person_name(enum person p)
 {
-    static const char *const NAMES[] = {"oncall", "lead", "manager"};
+    static const char *const NAMES[] = {"oncall", "lead", "manager", "backup"};
     static_assert(ARRAY_LEN(NAMES) == PERSON_COUNT);
     return NAMES[p];
 }
@@ -24,6 +24,11 @@ static struct tally *tally_of(struct phone *phone, uint64_t outage, bool is_repe
     return &phone->tallies.items[phone->tallies.count - 1];
 }
 
+static bool is_down(const struct site *s, enum person p, enum webhook w)
+{
+    return w == CHAT && p != BACKUP && s->is_chat_down;
+}
+
 static void ring(struct site *s, enum person to, enum webhook by, str payload)
 {
     defer(arena_done) struct arena mem = {0};
@@ -36,8 +41,8 @@ static void ring(struct site *s, enum person to, enum webhook by, str payload)
     assert_true(str_to_u64(json_str(json_get(json_get(body, S("groupLabels")), S("n"))), &alert));
     struct phone *phone = &s->phones[to];
     if (by == CHAT && is_firing)
-        phone->chat_tried_at[alert] = sim_true_time(s->world);
-    if (by == CHAT && s->is_chat_down)
+        vec_push(&phone->chat_tries[alert], sim_true_time(s->world));
+    if (is_down(s, to, by))
         return;
 
     if (seeds_log_level())
@@ -45,6 +50,8 @@ static void ring(struct site *s, enum person to, enum webhook by, str payload)
                 person_name(to), WEBHOOKS[by], (int)alert, STR(reason));
     if (is_firing)
         tally_of(phone, hash_mix(alert, xxh64(starts_at)), is_repeat)->counts[by]++;
+    if (by == CHAT && is_firing)
+        phone->chat_paged_at[alert] = sim_true_time(s->world);
     if (by != PAGER)
         return;
     phone->notified_at[alert] = sim_true_time(s->world);
@@ -60,12 +67,50 @@ static void on_notification(void *owner, const struct http_exchange *x,
 {
     struct site *s = owner;
     enum webhook by = str_contains(x->path, str_c(WEBHOOKS[CHAT])) ? CHAT : PAGER;
-    if (by == CHAT && s->is_chat_down)
-        answer->status = 503;
     for (enum person p = ON_CALL; p < PERSON_COUNT; p++) {
-        if (str_contains(x->path, str_c(person_name(p))))
-            ring(s, p, by, x->body);
+        if (!str_contains(x->path, str_c(person_name(p))))
+            continue;
+        answer->status = is_down(s, p, by) ? 503 : 200;
+        ring(s, p, by, x->body);
     }
+}
+
+static void put_route(struct buf *text, const struct site_plan *plan, enum person p)
+{
+    buf_printf(text,
+               "  - {receiver: %s, continue: true, escalation: %s, group_wait: %.0fs,\n"
+               "     group_interval: %.0fs",
+               person_name(p), p == ON_CALL ? "false" : "true", dur_to_seconds(plan->waits[p]),
+               dur_to_seconds(plan->intervals[p]));
+    enum interval_use use = plan->time_intervals[p].use;
+    if (use != INTERVAL_UNUSED)
+        buf_printf(text, ", %s_time_intervals: [%s]", use == INTERVAL_MUTES ? "mute" : "active",
+                   person_name(p));
+    buf_put(text, S("}\n"));
+}
+
+static void put_time_interval(struct buf *text, const struct hourly_interval *interval,
+                              enum person p)
+{
+    if (interval->use == INTERVAL_UNUSED)
+        return;
+    buf_printf(text, "- {name: %s, time_intervals: [times: [", person_name(p));
+    for (size_t hour = 0; hour < 24; hour++)
+        buf_printf(text, "{start_time: '%02zu:%02zu', end_time: '%02zu:%02zu'}, ", hour,
+                   interval->from_minute, hour, interval->to_minute);
+    buf_put(text, S("]]}\n"));
+}
+
+static void put_receiver(struct buf *text, const struct site_plan *plan, enum person p)
+{
+    buf_printf(text, "- name: %s\n", person_name(p));
+    if (p == ON_CALL && plan->has_fallback)
+        buf_printf(text, "  fallback: {receiver: %s, after: %.0fs}\n", person_name(BACKUP),
+                   dur_to_seconds(plan->waits[BACKUP]));
+    buf_put(text, S("  webhook_configs:\n"));
+    for (enum webhook w = PAGER; w < WEBHOOK_COUNT; w++)
+        buf_printf(text, "  - {url: 'http://10.0.1.1/%s/%s', send_resolved: %s}\n", WEBHOOKS[w],
+                   person_name(p), plan->sends_resolved ? "true" : "false");
 }
 
 static str config_text(struct site *s)
@@ -75,19 +120,14 @@ static str config_text(struct site *s)
     buf_printf(&text,
                "route:\n  receiver: oncall\n  group_by: [n]\n  repeat_interval: %.0fs\n  routes:\n",
                dur_to_seconds(plan->repeat_interval));
-    for (enum person p = ON_CALL; p < PERSON_COUNT; p++)
-        buf_printf(&text,
-                   "  - {receiver: %s, continue: true, escalation: %s, group_wait: %.0fs,\n"
-                   "     group_interval: %.0fs}\n",
-                   person_name(p), p == ON_CALL ? "false" : "true", dur_to_seconds(plan->waits[p]),
-                   dur_to_seconds(plan->intervals[p]));
+    for (enum person p = ON_CALL; p < BACKUP; p++)
+        put_route(&text, plan, p);
+    buf_put(&text, S("time_intervals:\n"));
+    for (enum person p = ON_CALL; p < BACKUP; p++)
+        put_time_interval(&text, &plan->time_intervals[p], p);
     buf_put(&text, S("receivers:\n"));
-    for (enum person p = ON_CALL; p < PERSON_COUNT; p++) {
-        buf_printf(&text, "- name: %s\n  webhook_configs:\n", person_name(p));
-        for (enum webhook w = PAGER; w < WEBHOOK_COUNT; w++)
-            buf_printf(&text, "  - {url: 'http://10.0.1.1/%s/%s', send_resolved: %s}\n",
-                       WEBHOOKS[w], person_name(p), plan->sends_resolved ? "true" : "false");
-    }
+    for (enum person p = ON_CALL; p < PERSON_COUNT; p++)
+        put_receiver(&text, plan, p);
     return buf_str(&text);
 }
 
@@ -103,8 +143,11 @@ void site_begin(struct site *s, const struct site_plan *plan)
 void site_end(struct site *s)
 {
     lone_peer_done(&s->peer);
-    for (enum person p = ON_CALL; p < PERSON_COUNT; p++)
+    for (enum person p = ON_CALL; p < PERSON_COUNT; p++) {
         vec_done(&s->phones[p].tallies);
+        for (size_t alert = 0; alert < ALERT_COUNT; alert++)
+            vec_done(&s->phones[p].chat_tries[alert]);
+    }
     arena_done(&s->mem);
 }
 

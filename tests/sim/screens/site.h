@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// site.h: one peer, three people who are paged one after the other, and a client of the API.
+// site.h: one peer, three people who are paged one after the other, a fallback for the first of
+// them, and a client of the API.
 #pragma once
 #include "base/core/containers/vec.h"
 #include "base/text/json/json.h"
@@ -7,12 +8,22 @@
 
 #define ALERT_COUNT 2 // each is in a group of its own, and has its number as the label `n`
 
-enum person { ON_CALL, LEAD, MANAGER, PERSON_COUNT };
+// BACKUP is the fallback of ON_CALL, and has neither a route nor a chat that fails.
+enum person { ON_CALL, LEAD, MANAGER, BACKUP, PERSON_COUNT };
+
+enum interval_use { INTERVAL_UNUSED, INTERVAL_MUTES, INTERVAL_IS_ACTIVE };
+
+struct hourly_interval { // a time interval that recurs each hour
+    enum interval_use use;
+    size_t from_minute, to_minute;
+};
 
 struct site_plan {
     uint64_t seed;
     dur_ns waits[PERSON_COUNT], intervals[PERSON_COUNT]; // group_wait and group_interval
+    struct hourly_interval time_intervals[PERSON_COUNT];
     dur_ns repeat_interval;
+    bool has_fallback; // after waits[BACKUP]
     bool sends_resolved;
 };
 
@@ -30,7 +41,9 @@ struct phone {
     // The pager's latest notification, and the latest one that had the alert as firing.
     time_ns notified_at[ALERT_COUNT], paged_at[ALERT_COUNT];
     bool was_repeat[ALERT_COUNT];
-    time_ns chat_tried_at[ALERT_COUNT]; // the latest request for a page, even if it has failed
+    time_ns chat_paged_at[ALERT_COUNT]; // the latest page that the chat has accepted
+    VEC(time_ns)
+    chat_tries[ALERT_COUNT]; // the chat's requests for a page, even if they have failed
 };
 
 struct site {
@@ -39,7 +52,7 @@ struct site {
     struct sim_world *world;
     struct lone_peer peer;
     struct phone phones[PERSON_COUNT];
-    bool is_chat_down; // every chat responds with 503
+    bool is_chat_down; // the chats respond with 503
 };
 
 void site_begin(struct site *s, const struct site_plan *plan);
