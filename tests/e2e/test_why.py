@@ -93,7 +93,8 @@ class Why(unittest.TestCase):
         self.assertEqual(self.decisions(am, "Other"), [])
         table = self.amtool(am, "why", "-r", "te.*", "Disk")
         self.assertRegex(table, r'team +alertname="Disk" +The notification failed and will be retried\. .*503')
-        self.assertRegex(table, r'team +alertname="Disk" +Notified \(first notification\): 1 firing; it took \d+ attempts\.')
+        self.assertRegex(table, r'team +alertname="Disk" +Notified \(first notification\): 1 firing; '
+                                r'it took \d+ attempts in this flush\.')
         self.assertEqual(request("GET", am.address, "/api/v2/decisions?filter=x").status, 400)
         self.world.stop_all()
 
