@@ -22,7 +22,7 @@ static struct figures figures_of(const struct history_summary *s, const struct h
     // The start and the end of an alert have no receiver, so a filter for one leaves them out.
     const bool has_episodes = !history_filter_needs_receiver(&s->scan->filter);
     // A peer shares the history of an alert that it does not have, if their recipients differ. It
-    // cannot tell whether that alert still fires.
+    // does not know whether that alert still fires.
     const bool is_time_known = n->firing_ns > 0 || !n->has_unended_episode;
     const size_t acks = n->ack_delays.count;
     const dur_ns *delays = n->ack_delays.items;

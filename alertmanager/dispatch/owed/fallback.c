@@ -117,7 +117,7 @@ static bool has_fallen_back(const struct group *g, const struct alert *a, uint64
     return true;
 }
 
-// Returns by when each destination that is owed a page has decided anew what to send.
+// Returns by when each destination that is owed a page has decided again what to send.
 static mono_ns next_plan_at(const struct group *primary, uint64_t hash)
 {
     mono_ns last_retry_at = TIME_MIN;
