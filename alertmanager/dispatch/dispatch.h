@@ -158,6 +158,8 @@ struct group *dispatcher_find(const struct dispatcher *d, const struct route *ro
                               const struct labels *group_labels); // NULL if there is no such group
 size_t dispatcher_group_count(const struct dispatcher *d);
 
+// Returns the regular group that has this key, or NULL. A route that is not muted is preferred.
+struct group *dispatcher_find_by_key(const struct dispatcher *d, const struct notify_log_key *key);
 struct group *group_from_notify(struct notify_group *n);
 const struct route *group_route(const struct group *g);
 const struct notify_group *group_notify(const struct group *g); // key, labels, uuid, …
@@ -165,8 +167,11 @@ mono_ns group_next_tick(const struct group *g);                 // when the next
 // Returns the ledger record that the group's flushes use for the receiver's i-th integration, or
 // NULL.
 struct ledger_record *group_record(const struct group *g, size_t i);
+// Returns whether a destination's episode shows that the alert's current outage was sent there. The
+// page for an earlier, acknowledged outage does not count.
+bool outage_is_sent(struct acks *acks, const struct alert *a, const struct ledger_episode *e);
 // Returns when the group of an escalation or a fallback is due to notify the alert, which may be in
-// the past. It is far in the past if the escalation has no further page for the alert. Returns 0 if
+// the past. It is far in the past if the group has no further page for the alert. Returns 0 if
 // no wait runs for it.
 time_ns group_due_at(const struct group *g, const struct labels *labels);
 

@@ -121,12 +121,6 @@ struct pages_notification {
 // Returns the latest notification about a group to the receiver's i-th integration, by any peer.
 struct pages_notification pages_last_notification(struct am *am, const struct route *route,
                                                   const struct labels *labels, size_t i);
-// Returns the first time from `t` on at which the route is not muted, or TIME_MAX if none is found.
-time_ns pages_unmuted_at(const struct route *r, struct env *env, time_ns t);
-// Returns when the group of an escalation or a fallback notifies the alert if nothing changes, or 0
-// if the alert does not wait for that. An escalation that has already notified the alert waits
-// again after a reminder. `live` may be NULL.
-time_ns pages_due_at(struct am *am, const struct group *live, const struct alert *a);
 void pages_put_integration(struct json_writer *w, str kind, uint32_t idx); // "webhook[0]"
 
 // ---- between peers (pages_members.c) -----------------------------------------------------------
@@ -154,7 +148,7 @@ struct peer_failures {
     struct map by_key; // the owner calls map_done
 };
 
-void pages_put_failures(struct json_writer *w, const struct am_delivery *delivery);
+void pages_put_failures(struct json_writer *w, struct am *am);
 // Merges the responses to PAGES_QUERY_FAILURES. The items are in `mem`.
 void peer_failures_read(struct peer_failures *all, const struct peer_query *q, struct arena *mem);
 // Returns NULL if there is none. An empty key stands for the groups that did not fit in a response.

@@ -1,19 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/screens/site.h"
 
-#include "alertmanager/app.h"
 #include "base/core/containers/hash.h"
 #include "base/core/memory/alloc.h"
-#include "base/env/http_client.h"
-#include "tests/sim/seeds.h"
-#include "tests/support/am_options.h"
-#include "tests/support/check.h"
-
-#define LATENCY DUR_US(300)
 
 const char *person_name(enum person p)
 {
-    static const char *const NAMES[] = {"oncall", "lead", "manager"};
+    static const char *const NAMES[] = {"oncall", "lead", "manager", "backup"};
     static_assert(ARRAY_LEN(NAMES) == PERSON_COUNT);
     return NAMES[p];
 }
@@ -31,6 +24,11 @@ static struct tally *tally_of(struct phone *phone, uint64_t outage, bool is_repe
     return &phone->tallies.items[phone->tallies.count - 1];
 }
 
+static bool is_down(const struct site *s, enum person p, enum webhook w)
+{
+    return w == CHAT && p != BACKUP && s->is_chat_down;
+}
+
 static void ring(struct site *s, enum person to, enum webhook by, str payload)
 {
     defer(arena_done) struct arena mem = {0};
@@ -43,8 +41,8 @@ static void ring(struct site *s, enum person to, enum webhook by, str payload)
     assert_true(str_to_u64(json_str(json_get(json_get(body, S("groupLabels")), S("n"))), &alert));
     struct phone *phone = &s->phones[to];
     if (by == CHAT && is_firing)
-        phone->chat_tried_at[alert] = sim_true_time(s->world);
-    if (by == CHAT && s->is_chat_down)
+        vec_push(&phone->chat_tries[alert], sim_true_time(s->world));
+    if (is_down(s, to, by))
         return;
 
     if (seeds_log_level())
@@ -52,6 +50,8 @@ static void ring(struct site *s, enum person to, enum webhook by, str payload)
                 person_name(to), WEBHOOKS[by], (int)alert, STR(reason));
     if (is_firing)
         tally_of(phone, hash_mix(alert, xxh64(starts_at)), is_repeat)->counts[by]++;
+    if (by == CHAT && is_firing)
+        phone->chat_paged_at[alert] = sim_true_time(s->world);
     if (by != PAGER)
         return;
     phone->notified_at[alert] = sim_true_time(s->world);
@@ -67,12 +67,50 @@ static void on_notification(void *owner, const struct http_exchange *x,
 {
     struct site *s = owner;
     enum webhook by = str_contains(x->path, str_c(WEBHOOKS[CHAT])) ? CHAT : PAGER;
-    if (by == CHAT && s->is_chat_down)
-        answer->status = 503;
     for (enum person p = ON_CALL; p < PERSON_COUNT; p++) {
-        if (str_contains(x->path, str_c(person_name(p))))
-            ring(s, p, by, x->body);
+        if (!str_contains(x->path, str_c(person_name(p))))
+            continue;
+        answer->status = is_down(s, p, by) ? 503 : 200;
+        ring(s, p, by, x->body);
     }
+}
+
+static void put_route(struct buf *text, const struct site_plan *plan, enum person p)
+{
+    buf_printf(text,
+               "  - {receiver: %s, continue: true, escalation: %s, group_wait: %.0fs,\n"
+               "     group_interval: %.0fs",
+               person_name(p), p == ON_CALL ? "false" : "true", dur_to_seconds(plan->waits[p]),
+               dur_to_seconds(plan->intervals[p]));
+    enum interval_use use = plan->time_intervals[p].use;
+    if (use != INTERVAL_UNUSED)
+        buf_printf(text, ", %s_time_intervals: [%s]", use == INTERVAL_MUTES ? "mute" : "active",
+                   person_name(p));
+    buf_put(text, S("}\n"));
+}
+
+static void put_time_interval(struct buf *text, const struct hourly_interval *interval,
+                              enum person p)
+{
+    if (interval->use == INTERVAL_UNUSED)
+        return;
+    buf_printf(text, "- {name: %s, time_intervals: [times: [", person_name(p));
+    for (size_t hour = 0; hour < 24; hour++)
+        buf_printf(text, "{start_time: '%02zu:%02zu', end_time: '%02zu:%02zu'}, ", hour,
+                   interval->from_minute, hour, interval->to_minute);
+    buf_put(text, S("]]}\n"));
+}
+
+static void put_receiver(struct buf *text, const struct site_plan *plan, enum person p)
+{
+    buf_printf(text, "- name: %s\n", person_name(p));
+    if (p == ON_CALL && plan->has_fallback)
+        buf_printf(text, "  fallback: {receiver: %s, after: %.0fs}\n", person_name(BACKUP),
+                   dur_to_seconds(plan->waits[BACKUP]));
+    buf_put(text, S("  webhook_configs:\n"));
+    for (enum webhook w = PAGER; w < WEBHOOK_COUNT; w++)
+        buf_printf(text, "  - {url: 'http://10.0.1.1/%s/%s', send_resolved: %s}\n", WEBHOOKS[w],
+                   person_name(p), plan->sends_resolved ? "true" : "false");
 }
 
 static str config_text(struct site *s)
@@ -82,57 +120,34 @@ static str config_text(struct site *s)
     buf_printf(&text,
                "route:\n  receiver: oncall\n  group_by: [n]\n  repeat_interval: %.0fs\n  routes:\n",
                dur_to_seconds(plan->repeat_interval));
-    for (enum person p = ON_CALL; p < PERSON_COUNT; p++)
-        buf_printf(&text,
-                   "  - {receiver: %s, continue: true, escalation: %s, group_wait: %.0fs,\n"
-                   "     group_interval: %.0fs}\n",
-                   person_name(p), p == ON_CALL ? "false" : "true", dur_to_seconds(plan->waits[p]),
-                   dur_to_seconds(plan->intervals[p]));
+    for (enum person p = ON_CALL; p < BACKUP; p++)
+        put_route(&text, plan, p);
+    buf_put(&text, S("time_intervals:\n"));
+    for (enum person p = ON_CALL; p < BACKUP; p++)
+        put_time_interval(&text, &plan->time_intervals[p], p);
     buf_put(&text, S("receivers:\n"));
-    for (enum person p = ON_CALL; p < PERSON_COUNT; p++) {
-        buf_printf(&text, "- name: %s\n  webhook_configs:\n", person_name(p));
-        for (enum webhook w = PAGER; w < WEBHOOK_COUNT; w++)
-            buf_printf(&text, "  - {url: 'http://10.0.1.1/%s/%s', send_resolved: %s}\n",
-                       WEBHOOKS[w], person_name(p), plan->sends_resolved ? "true" : "false");
-    }
+    for (enum person p = ON_CALL; p < PERSON_COUNT; p++)
+        put_receiver(&text, plan, p);
     return buf_str(&text);
 }
 
 void site_begin(struct site *s, const struct site_plan *plan)
 {
     *s = (struct site){.plan = *plan};
-    if (seeds_log_level())
-        fprintf(stderr, "%.*s", STR(config_text(s)));
-    s->world = sim_world_new(&(struct sim_options){.seed = plan->seed,
-                                                   .log_level = seeds_log_level(),
-                                                   .latency_min = LATENCY,
-                                                   .latency_max = LATENCY});
-    s->client = sim_node_new(s->world, "client", "10.0.2.1");
-    s->machine = sim_node_new(s->world, "peer", "10.0.0.1");
-    sim_http_service(s->world, "phones", "10.0.1.1", 80, on_notification, s);
-    sim_disk_put(s->machine, "/config.yml", config_text(s));
-    struct am_options opt = am_options_default(&s->options_mem);
-    opt.config_file = S("/config.yml");
-    opt.storage_path = S("/data");
-    opt.hostname = S("peer");
-    opt.cluster_listen = S("");
-    opt.has_history_in_memory = true;
-    opt.builtin_alerts = false; // the failing chat would raise one
-    struct err err = ERR_INIT;
-    s->am = am_new(sim_node_env(s->machine), &opt, &err);
-    check_err(&err, "");
-    sim_run(s->world, DUR_SECONDS(10));
+    s->world = lone_peer_init(&s->peer, plan->seed, on_notification, s);
+    s->peer.opt.has_history_in_memory = true;
+    s->peer.opt.builtin_alerts = false; // the failing chat would raise one
+    lone_peer_start(&s->peer, config_text(s));
 }
 
 void site_end(struct site *s)
 {
-    sim_node_crash(s->client);
-    sim_node_crash(s->machine);
-    am_free(s->am);
-    sim_world_free(s->world);
-    for (enum person p = ON_CALL; p < PERSON_COUNT; p++)
+    lone_peer_done(&s->peer);
+    for (enum person p = ON_CALL; p < PERSON_COUNT; p++) {
         vec_done(&s->phones[p].tallies);
-    arena_done(&s->options_mem);
+        for (size_t alert = 0; alert < ALERT_COUNT; alert++)
+            vec_done(&s->phones[p].chat_tries[alert]);
+    }
     arena_done(&s->mem);
 }
 
@@ -155,16 +170,8 @@ static void on_response(void *owner, const struct http_response *response,
 
 const json *site_call(struct site *s, const char *method, str path, str body)
 {
-    const struct http_request request = {
-        .method = str_c(method),
-        .url = arena_printf(&s->mem, "http://10.0.0.1:9093/api/v2/%.*s", STR(path)),
-        .headers = &(struct http_header){S("Content-Type"), S("application/json")},
-        .header_count = 1,
-        .body = body,
-        .timeout = DUR_SECONDS(10),
-    };
     struct call c = {.mem = &s->mem};
-    env_http(sim_node_env(s->client), &request, on_response, &c);
+    lone_peer_call(&s->peer, method, path, body, &s->mem, on_response, &c);
     while (!c.is_done)
         sim_run(s->world, DUR_MS(1));
     return c.body;
