@@ -4,10 +4,11 @@
 #include "alertmanager/wiring/am_builtin.h"
 #include "base/core/memory/alloc.h"
 #include "base/core/strings/utf8.h"
+#include "base/model/matcher_index.h"
 
-#define EPISODES_PER_SLICE 64
-#define NAME_RUNES_MAX     100
-#define MOMENTS_MAX        64 // at which an episode is checked for muting, besides its end
+#define STEPS_PER_SLICE 64 // a step judges an episode, or indexes a row
+#define NAME_RUNES_MAX  100
+#define MOMENTS_MAX     64 // at which an episode is checked for muting, besides its end
 
 struct episode {
     struct labels *labels; // one reference
@@ -21,12 +22,26 @@ struct tally { // of the episodes with one alertname
     time_ns began_at, ended_at;
 };
 
+struct silence_row { // names one matcher set, because a silence may be replaced between two slices
+    str id;
+    size_t set;
+};
+
+// The store's own index lacks the expired silences, which are kept for --data.retention.
+struct silence_table {
+    struct arena mem;
+    VEC(struct silence_row) rows;
+    struct matcher_table *index; // has the first `indexed_count` rows; NULL until they are listed
+    size_t indexed_count;
+};
+
 struct am_missed {
     struct am *am;
     // By fingerprint, oldest first. A judged episode stays while its alert fires, so that the same
     // episode from another vmalert is recognized.
     struct map episodes;
-    size_t cursor; // in `episodes`, while they are judged
+    size_t cursor;                 // in `episodes`, while they are judged
+    struct silence_table silences; // likewise only while they are judged
     struct timer gathering, forgetting;
 
     struct tally tallies[MISSED_NAMES_SHOWN_MAX];
@@ -40,12 +55,48 @@ struct silence_list {
     VEC_MEMBERS(const struct silence *);
 };
 
-// Expired silences are stored for --data.retention, so they are found too.
-static void find_silences(struct am *am, const struct episode *e, struct arena *mem,
-                          struct silence_list *out)
+static void silence_table_list_rows(struct silence_table *t, struct silences *store)
 {
     const struct silence *s;
-    for (struct silences_cursor at = {0}; (s = silences_next(am->silences, &at));) {
+    for (struct silences_cursor at = {0}; (s = silences_next(store, &at));) {
+        for (size_t set = 0; !s->is_inert && set < s->set_count; set++)
+            vec_push_in(&t->rows, &t->mem, (struct silence_row){arena_str(&t->mem, s->id), set});
+    }
+    t->index = matcher_table_new(t->rows.count);
+}
+
+// Returns false if the slice has ended first. `slice` may be NULL.
+static bool silence_table_fill(struct silence_table *t, struct silences *store, struct slice *slice)
+{
+    if (!t->index)
+        silence_table_list_rows(t, store);
+    while (t->indexed_count < t->rows.count) {
+        struct silence_row row = t->rows.items[t->indexed_count++];
+        const struct silence *s = silences_find(store, row.id);
+        bool has_set = s && !s->is_inert && row.set < s->set_count;
+        matcher_table_add(t->index, has_set ? &s->sets[row.set] : &(struct matchers){0});
+        if (slice && !slice_has_time(slice))
+            return false;
+    }
+    return true;
+}
+
+static void silence_table_clear(struct silence_table *t)
+{
+    matcher_table_free(t->index);
+    arena_done(&t->mem);
+    *t = (struct silence_table){0};
+}
+
+static void find_silences(struct am_missed *m, const struct episode *e, struct arena *mem,
+                          struct silence_list *out)
+{
+    struct matcher_rows found = matcher_table_candidates(m->silences.index, e->labels);
+    for (size_t i = 0; i < found.count; i++) {
+        const struct silence *s =
+            silences_find(m->am->silences, m->silences.rows.items[found.items[i]].id);
+        if (!s)
+            continue;
         bool may_overlap = s->entry || (s->starts_at <= e->ended_at && s->ends_at > e->began_at);
         if (may_overlap && silence_matches(s, e->labels))
             vec_push_in(out, mem, s);
@@ -76,13 +127,14 @@ static bool is_routed_to_anybody_at(struct env *env, const struct route_list *ro
     return false;
 }
 
-static bool would_have_been_notified(struct am *am, const struct episode *e)
+static bool would_have_been_notified(struct am_missed *m, const struct episode *e)
 {
+    struct am *am = m->am;
     defer(arena_done) struct arena mem = {0};
     defer(route_list_done) struct route_list routes = {0};
     struct silence_list silences = {0};
     route_match(am->runtime->config->route, e->labels, &routes);
-    find_silences(am, e, &mem, &silences);
+    find_silences(m, e, &mem, &silences);
     dur_ns step = MAX((e->ended_at - e->began_at) / MOMENTS_MAX, DUR_SECONDS(1));
     for (time_ns at = e->began_at;; at = MIN(add_saturated(at, step), e->ended_at)) {
         if (!is_silenced_at(am->env, &silences, at) &&
@@ -157,17 +209,20 @@ static void raise_alert(struct am_missed *m)
 // Returns false if the slice has ended first. `slice` may be NULL.
 static bool judge_and_raise(struct am_missed *m, struct slice *slice)
 {
+    if (!silence_table_fill(&m->silences, m->am->silences, slice))
+        return false;
     for (struct episode *e; (e = map_next(&m->episodes, &m->cursor));) {
         if (e->is_judged)
             continue;
         e->is_judged = true;
         if (!alerts_knew_as_firing(m->am->alerts, e->labels, e->began_at) &&
-            would_have_been_notified(m->am, e))
+            would_have_been_notified(m, e))
             count_episode(m, e);
         if (slice && !slice_has_time(slice))
             return false;
     }
     m->cursor = 0;
+    silence_table_clear(&m->silences);
     if (m->total.count)
         raise_alert(m);
     forget_tallies(m);
@@ -182,7 +237,7 @@ static void on_gathered(void *owner)
         env_timer_after(am->env, &m->gathering, DUR_SECONDS(1));
         return;
     }
-    struct slice slice = slice_begin(am->env, EPISODES_PER_SLICE);
+    struct slice slice = slice_begin(am->env, STEPS_PER_SLICE);
     if (judge_and_raise(m, &slice))
         env_timer_after(am->env, &m->forgetting, MISSED_ALERT_LIFETIME);
     else
@@ -191,7 +246,7 @@ static void on_gathered(void *owner)
 
 void am_missed_finish(struct am_missed *m)
 {
-    if (m)
+    if (m && timer_is_set(&m->gathering)) // otherwise all episodes are judged
         judge_and_raise(m, NULL);
 }
 
@@ -269,6 +324,7 @@ void am_missed_free(struct am_missed *m)
         return;
     env_timer_cancel(m->am->env, &m->gathering);
     env_timer_cancel(m->am->env, &m->forgetting);
+    silence_table_clear(&m->silences);
     forget_episodes(m);
     forget_tallies(m);
     mem_free(m);

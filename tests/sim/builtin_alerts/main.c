@@ -299,6 +299,8 @@ static void an_hour_without_alertmanagers_is_reported_once(UNUSED void **state)
                 "Unwanted", ", labels: {team: nobody}") "," RULE("Muted",
                                                                  ", labels: {team: night}"))};
     site_open(&s);
+    for (size_t i = 0; i < 200; i++) // so that the two below are indexed in a later slice
+        site_silence(&s, "Unrelated", 10 * MINUTE);
     site_silence(&s, "Silenced", 10 * MINUTE);
     site_silence(&s, "Outlasting", 3 * MINUTE);
     site_stop_peers(&s);
