@@ -4,6 +4,7 @@
 #include "base/core/strings/utf8.h"
 
 #define DEPTH_MAX         32
+#define EXPANSIONS_MAX    64 // the most alternatives that the groups of one pattern may add
 #define EXAMPLE_BYTES_MAX 1024
 #define MEMBERS_MAX       40 // the most characters of one class that get an example
 // The order in which the members of a class are tried.
@@ -82,6 +83,16 @@ static struct regex_texts alternatives_of(str pattern, struct arena *mem)
     return all;
 }
 
+// Returns what is inside "(a)", "(?:a)" or "(?P<name>a)". For a flag such as "(?i)" that is empty.
+static str inside_group(str group)
+{
+    str inside = str_slice(group, 1, group.n - 1);
+    if (!str_starts(inside, S("?")))
+        return inside;
+    size_t end = str_find_any(inside, 0, ":>");
+    return end == STR_NONE ? S("") : str_skip(inside, end + 1);
+}
+
 // ---- prefixes ----------------------------------------------------------------------------------
 
 static str plain_prefix(str alternative)
@@ -96,13 +107,46 @@ static str plain_prefix(str alternative)
     return str_slice(alternative, 0, n);
 }
 
+static bool may_have_flags(str pattern)
+{
+    for (size_t at = 0; at < pattern.n; at++) {
+        if (str_starts(str_skip(pattern, at), S("(?")) && str_at(pattern, at + 2) != ':')
+            return true;
+    }
+    return false;
+}
+
+// Turns the alternative "Kube(CPU|Pod)Down" into "KubeCPUDown", and appends "KubePodDown" to `all`.
+// Returns false unless a group without a repeat follows the plain text, and fits into *room.
+static bool expand_group(struct regex_texts *all, size_t index, size_t *room, struct arena *mem)
+{
+    str head = plain_prefix(all->items[index]), tail = str_skip(all->items[index], head.n);
+    if (str_at(tail, 0) != '(')
+        return false;
+    struct regex_texts choices = alternatives_of(inside_group(take_atom(&tail)), mem);
+    if (char_is_one_of(str_at(tail, 0), "*+?{") || choices.count > *room)
+        return false;
+    *room -= choices.count;
+    for (size_t i = 0; i < choices.count; i++) {
+        str expanded =
+            arena_printf(mem, "%.*s%.*s%.*s", STR(head), STR(choices.items[i]), STR(tail));
+        if (i == 0)
+            all->items[index] = expanded;
+        else
+            vec_push_in(all, mem, expanded);
+    }
+    return true;
+}
+
 struct regex_texts regex_prefixes(str pattern, struct arena *mem)
 {
     struct regex_texts all = alternatives_of(pattern, mem);
     // A flag such as (?i) also applies to the later alternatives.
-    if (all.count > 1 && str_contains(pattern, S("(?")))
+    if (all.count > 1 && may_have_flags(pattern))
         return (struct regex_texts){0};
-    for (size_t i = 0; i < all.count; i++) {
+    size_t room = may_have_flags(pattern) ? 0 : EXPANSIONS_MAX;
+    for (size_t i = 0; i < all.count; i++) { // This also visits the alternatives that it appends.
+        while (expand_group(&all, i, &room, mem)) {}
         all.items[i] = plain_prefix(all.items[i]);
         if (all.items[i].n == 0)
             return (struct regex_texts){0};
@@ -151,16 +195,6 @@ static void put_class_member(struct writer *w, str class)
     w->member_count_max = MAX(w->member_count_max, members.n);
     if (members.n)
         buf_put_c(&w->text, members.p[w->member_index % members.n]);
-}
-
-// Returns what is inside "(a)", "(?:a)" or "(?P<name>a)". For a flag such as "(?i)" that is empty.
-static str inside_group(str group)
-{
-    str inside = str_slice(group, 1, group.n - 1);
-    if (!str_starts(inside, S("?")))
-        return inside;
-    size_t end = str_find_any(inside, 0, ":>");
-    return end == STR_NONE ? S("") : str_skip(inside, end + 1);
 }
 
 // Removes a following "*", "+", "?" or "{2,5}", and returns how often the example has the atom.

@@ -14,7 +14,7 @@ struct regex_texts {
 };
 
 // Returns non-empty texts, one of which every match begins with. For "Kube(CPU|Pod).*|NodeDown"
-// they are "Kube" and "NodeDown". Returns none if that is not known, as for ".*Down".
+// they are "KubeCPU", "NodeDown" and "KubePod". Returns none if that is not known, as for ".*Down".
 struct regex_texts regex_prefixes(str pattern, struct arena *mem);
 
 // Returns distinct texts that `compiled`, which is the pattern with REGEX_WHOLE, matches. They use
