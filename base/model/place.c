@@ -170,10 +170,11 @@ static void choose(struct place *p, const struct label *l)
     size_t at = 0;
     while (at < p->count && !str_eq(p->chosen[at]->value, l->value))
         at++;
-    if (at == PLACE_LABELS_MAX || (at < p->count && tier_of(p->chosen[at]) <= tier_of(l)))
+    enum tier tier = tier_of(l);
+    if (at == PLACE_LABELS_MAX || (at < p->count && tier_of(p->chosen[at]) <= tier))
         return;
     p->count += at == p->count;
-    for (; at > 0 && tier_of(p->chosen[at - 1]) > tier_of(l); at--)
+    for (; at > 0 && tier_of(p->chosen[at - 1]) > tier; at--)
         p->chosen[at] = p->chosen[at - 1];
     p->chosen[at] = l;
 }
@@ -216,8 +217,12 @@ static size_t skipped_bytes(str text)
 static void choose_mentioned(struct place *p, str text)
 {
     const struct label *end = p->labels.items + MIN(p->labels.count, (size_t)LABELS_MAX);
+    // Only at these bytes can a mention, a label dump or a URL begin.
+    bool is_first_byte[UINT8_MAX + 1] = {['m'] = true, ['h'] = true};
+    for (const struct label *l = p->labels.items; l < end; l++)
+        is_first_byte[(uint8_t)str_at(l->value, 0)] = true;
     for (size_t at = 0; at < MIN(text.n, (size_t)TEXT_BYTES_MAX); at++) {
-        if (at > 0 && is_in_word(text, at - 1))
+        if (!is_first_byte[(uint8_t)text.p[at]] || (at > 0 && is_in_word(text, at - 1)))
             continue;
         for (const struct label *l = p->labels.items; l < end; l++) {
             if (has_word_at(text, at, l->value) && !is_never_chosen(p, l))
@@ -241,28 +246,30 @@ static bool may_name_place(const struct place *p, const struct label *l)
     return l && l->value.n && !place_is_scrape_label(p, l);
 }
 
-// Collects the labels that are spelled otherwise than usual, and returns their number. People read
-// `cluster_name` more easily than `cluster_id`, so the sorted labels are taken from the end.
-static size_t find_other_spellings(const struct place *p, const struct label *ret[LABELS_MAX])
+struct other_spellings { // the labels whose names are spelled otherwise than usual
+    const struct label *items[LABELS_MAX];
+    size_t count;
+};
+
+// People read `cluster_name` more easily than `cluster_id`, so the sorted labels are taken from the
+// end.
+static void find_other_spellings(const struct place *p, struct other_spellings *ret)
 {
-    size_t count = 0;
+    ret->count = 0;
     for (size_t i = MIN(p->labels.count, (size_t)LABELS_MAX); i-- > 0;) {
         if (usual_name(p->labels.items[i].name).n != p->labels.items[i].name.n)
-            ret[count++] = &p->labels.items[i];
+            ret->items[ret->count++] = &p->labels.items[i];
     }
-    return count;
 }
 
 // Chooses the first of the names that the alert has, in its usual spelling or in another.
-static void choose_first(struct place *p, const char *names)
+static void choose_first(struct place *p, const char *names, const struct other_spellings *others)
 {
-    UNZEROED const struct label *others[LABELS_MAX];
-    size_t other_count = find_other_spellings(p, others);
     for (str name, rest = str_c(names); rest.n;) {
         str_cut(rest, ' ', &name, &rest);
         const struct label *l = label_find(p->labels.items, p->labels.count, name);
-        for (size_t i = 0; i < other_count && !may_name_place(p, l); i++)
-            l = str_eq(usual_name(others[i]->name), name) ? others[i] : NULL;
+        for (size_t i = 0; i < others->count && !may_name_place(p, l); i++)
+            l = str_eq(usual_name(others->items[i]->name), name) ? others->items[i] : NULL;
         if (may_name_place(p, l)) {
             choose(p, l);
             return;
@@ -293,12 +300,14 @@ struct place place_of(struct label_view labels, struct label_view annotations)
     choose_mentioned(&p, label_view_value(annotations, S("message")));
     p.count = MIN(p.count, (size_t)MENTIONED_MAX);
     p.has_mentions = p.count > has_tier(&p, TIER_ADDRESS); // many rules add `instance` by habit
+    UNZEROED struct other_spellings others;
+    find_other_spellings(&p, &others);
     const char *const usual[] = {TIERS[TIER_VOLUME], workload_names(&p), TIERS[TIER_SERVICE]};
     for (size_t i = 0; i < ARRAY_LEN(usual) && p.count < FILLED_COUNT; i++)
-        choose_first(&p, usual[i]);
+        choose_first(&p, usual[i], &others);
     if (!has_tier(&p, TIER_ADDRESS))
-        choose_first(&p, workload_names(&p));
-    choose_first(&p, TIERS[TIER_CLUSTER]); // the same pod may run in each
+        choose_first(&p, workload_names(&p), &others);
+    choose_first(&p, TIERS[TIER_CLUSTER], &others); // the same pod may run in each
     return p;
 }
 
