@@ -20,7 +20,8 @@
 // Episodes are sorted by hash. Their diffs count from the previous episode, and those of the first
 // episode from sent_at. If an episode has an owed_since, the first memo has the key `tocsin.owed`.
 // Its value is the record's number as a varint, and then "owed since" for each episode, up to the
-// last that has such a time.
+// last that has such a time. While attempts fail, the memo has an entry for every episode, and then
+// failing_since as a diff from 0.
 //
 // A log entry has the summary in its field 1000. It omits the episodes that the destination has
 // never received. An entry without that field covers the current episode of each alert that it

@@ -705,10 +705,10 @@ components:
           description: |
             From worst to best:
 
-            - `failing`: The latest attempt for the alert's group failed, on any peer. Time: `since`.
+            - `failing`: The latest attempt for the alert's group has failed, or has had no result for 10 s, on any peer. Time: `since`.
             - `waiting`: The integration has not yet been notified that the alert fires, or that it has resolved. Time: `until`
               this peer's next flush; absent once a flush has seen the change.
-            - `scheduled`: An escalation or a fallback is not due yet. Time: `until` it is due.
+            - `scheduled`: An escalation or a fallback is not due yet. Time: `until` it is due. That is only the earliest time if a silence or a time interval comes first.
             - `suppressed`: A silence, an inhibiting alert or a time interval suppresses the alert. Time: `until` both the
               silences and the time intervals have ended; absent if the alert is inhibited, or no end is found within 35 days.
             - `sent`: The integration's latest notification had the alert. Time: `notifiedAt`.
@@ -898,7 +898,7 @@ components:
       properties:
         name: {type: string}
         episodes: {type: integer, description: "Only for alerts, and not with `receiver`."}
-        firingSeconds: {type: integer, description: Present with episodes. It includes those that still fire.}
+        firingSeconds: {type: integer, description: It includes the episodes that still fire. It is absent if this peer does not know how long they have fired.}
         delivered: {type: integer}
         pages: {type: integer, description: Delivered notifications that were not sent for a resolution. A receiver's integrations count once.}
         repeats: {type: integer, description: Pages that were sent because repeat_interval had passed.}
