@@ -5,5 +5,5 @@ description: Alertmanager and vmalert as a highly available pair of workloads. N
 type: application
 kubeVersion: ">=1.25.0-0"
 # docker/render.sh sets both from base/core/version.h.
-version: 0.7.0-dev
-appVersion: 0.7.0-dev
+version: 0.7.0
+appVersion: 0.7.0

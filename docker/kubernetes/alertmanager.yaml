@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: alertmanager
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 spec:
   maxUnavailable: 1
   selector: {matchLabels: {app: alertmanager}}
@@ -23,7 +23,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: alertmanager
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 automountServiceAccountToken: true
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -35,7 +35,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: alertmanager
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 rules:
 - {apiGroups: [""], resources: [pods], verbs: [list, watch]}
 ---
@@ -48,7 +48,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: alertmanager
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: alertmanager}
 subjects:
 - {kind: ServiceAccount, name: alertmanager}
@@ -63,7 +63,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: alertmanager
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -82,7 +82,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: alertmanager
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 spec:
   type: ClusterIP
   selector: {app: alertmanager}
@@ -98,7 +98,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: alertmanager
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 spec:
   serviceName: alertmanager
   replicas: 3
@@ -113,7 +113,7 @@ spec:
         app.kubernetes.io/instance: tocsin
         app.kubernetes.io/name: alertmanager
         app.kubernetes.io/part-of: tocsin
-        app.kubernetes.io/version: 0.7.0-dev
+        app.kubernetes.io/version: 0.7.0
       annotations:
         prometheus.io/port: "9093"
         prometheus.io/scrape: "true"
@@ -152,7 +152,7 @@ spec:
         whenUnsatisfiable: ScheduleAnyway
       containers:
       - name: alertmanager
-        image: localhost/tocsin/alertmanager:0.7.0-dev
+        image: localhost/tocsin/alertmanager:0.7.0
         imagePullPolicy: IfNotPresent
         securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
         resources:

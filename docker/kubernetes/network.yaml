@@ -10,7 +10,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: alertmanager
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 spec:
   podSelector: {matchLabels: {app: alertmanager}}
   policyTypes: [Ingress]
@@ -31,7 +31,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: vmalert
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 spec:
   podSelector: {matchLabels: {app: vmalert}}
   policyTypes: [Ingress]

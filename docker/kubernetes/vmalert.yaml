@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: vmalert
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 spec:
   maxUnavailable: 1
   selector: {matchLabels: {app: vmalert}}
@@ -23,7 +23,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: vmalert
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 automountServiceAccountToken: true
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -35,7 +35,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: vmalert
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 rules:
 - {apiGroups: [""], resources: [pods], verbs: [list, watch]}
 ---
@@ -48,7 +48,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: vmalert
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: vmalert}
 subjects:
 - {kind: ServiceAccount, name: vmalert}
@@ -62,7 +62,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: vmalert
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 spec:
   type: ClusterIP
   selector: {app: vmalert}
@@ -78,7 +78,7 @@ metadata:
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: vmalert
     app.kubernetes.io/part-of: tocsin
-    app.kubernetes.io/version: 0.7.0-dev
+    app.kubernetes.io/version: 0.7.0
 spec:
   replicas: 2
   strategy: {rollingUpdate: {maxUnavailable: 0, maxSurge: 1}}
@@ -92,7 +92,7 @@ spec:
         app.kubernetes.io/instance: tocsin
         app.kubernetes.io/name: vmalert
         app.kubernetes.io/part-of: tocsin
-        app.kubernetes.io/version: 0.7.0-dev
+        app.kubernetes.io/version: 0.7.0
       annotations:
         prometheus.io/port: "8880"
         prometheus.io/scrape: "true"
@@ -130,7 +130,7 @@ spec:
         whenUnsatisfiable: ScheduleAnyway
       containers:
       - name: vmalert
-        image: localhost/tocsin/vmalert:0.7.0-dev
+        image: localhost/tocsin/vmalert:0.7.0
         imagePullPolicy: IfNotPresent
         securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
         resources:
