@@ -13,7 +13,7 @@ import sites
 from harness import Alertmanager, turn_quantile, turns, wait_for
 from loads_alertmanager import alertmanager, cpu_of, expect, wait_rest, whole_cpu_of
 from mail_server import make_certificate
-from measuring import Trial, load, memory_mb, peak_mb
+from measuring import Trial, load, memory_mb, peak_mb, run_tool
 from receiver import Receiver
 
 NEW_CONNECTIONS = 300
@@ -122,6 +122,10 @@ def lone_notification(t: Trial) -> None:
             expect("notifications", receiver.count, 1 + LONE_ROUNDS)
             t.add(f"CPU for five new alerts and their {name}", "µs", cpu / LONE_ROUNDS * 1e6, ratio_most=0.5)
             am.kill()
+    if t.side == "ours":
+        with Receiver(tls).running() as receiver:
+            floor = run_tool(t.world, "bare", receiver.url, LONE_ROUNDS, f"{t.world.folder}/journal")
+        t.add("floor: CPU of a bare program for the request and its four syncs", "µs", float(floor))
 
 
 @load("alertmanager/waiting")
