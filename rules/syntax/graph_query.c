@@ -55,6 +55,20 @@ static struct comparison find_other_side(const struct condition *c, bool is_low_
     return (struct comparison){0};
 }
 
+static void note_range_function(void *owner, const struct mql_expr *e, const struct mql_modifier *m)
+{
+    (void)m;
+    bool *is_found = owner;
+    if (!e || (e->kind != MQL_CALL && e->kind != MQL_AGGREGATE))
+        return;
+    const struct mql_func *f = e->call.func;
+    if (!f || f->class == MQL_FUNC_ROLLUP) // range_over_time has a window of its own
+        return;
+    *is_found |= str_test_words(f->name, str_starts, "range_ running_ topk_ bottomk_ outliers") ||
+                 str_is_one_of(f->name, "keep_last_value keep_next_value interpolate remove_resets "
+                                        "smooth_exponential start end");
+}
+
 static bool make_query(str expr, typeof(condition_of_alert) *read_condition, struct arena *mem,
                        struct graph_query *ret, struct err *err)
 {
@@ -68,6 +82,7 @@ static bool make_query(str expr, typeof(condition_of_alert) *read_condition, str
         (struct graph_expressions){operand, .condition = condition_of(c, expr, operand, mem)};
     ret->is_low_bad = is_lower_bound(c->with_series.node ? &c->with_series : c->thresholds);
     ret->other_side = find_other_side(c, ret->is_low_bad);
+    mql_visit(root, note_range_function, &ret->depends_on_range);
     if (c->with_series.node) {
         ret->limit = threshold_operand_text(expr, c->with_series.limit, mem);
         ret->all.limits = limits_of(&c->with_series, operand, ret->limit, mem);

@@ -36,6 +36,9 @@ struct graph_query {
     // The threshold at which the rule also fires in the other direction: the second one of
     // `x > 90 or x < 5`, or that of `up != 1`. Its node is NULL if there is none.
     struct comparison other_side;
+    // The rule has a function such as running_sum, whose result at one step depends on the other
+    // steps. A range query then returns values that no evaluation of the rule gets.
+    bool depends_on_range;
     str limit;                    // the text of the `quota` in `used > quota`, or empty
     struct graph_expressions all; // for all series of the rule
 };

@@ -431,6 +431,22 @@ class AgainstPrometheus(EitherServer, Pages):
         self.go("groups?search=alertname%3DJoined", self.shapes)
         self.page.wait_text("1 rule in 1 group")
 
+    def test_the_search_says_that_it_takes_no_matchers(self) -> None:
+        self.alert("Joined", self.shapes)
+        for search in "nodename!=beta", 'nodename=~"alpha|beta"', "nodename!~b.*":
+            self.go("alerts?search=" + urllib.parse.quote(search), self.shapes)
+            self.page.wait_text("Nothing matches")
+            self.assertIn("does not evaluate the matchers", self.page.text())
+        self.go("alerts?search=nodename%3Dalpha", self.shapes)
+        self.page.wait_text("1 alert in 1 rule")
+        self.assertNotIn("does not evaluate the matchers", self.page.text())
+
+    def test_a_rounded_value_is_not_called_the_returned_one(self) -> None:
+        vmalert = self.start("rounded", one_group([{"alert": "Large", "expr": "vector(16777217) > 16777216"}]))
+        self.addCleanup(vmalert.stop)
+        self.go_to_alert(self.alert("Large", vmalert), vmalert)
+        self.assertIn("16777216 (the last value that an evaluation has returned for this alert, rounded", self.page.text())
+
     def test_a_rule_with_a_finding_is_not_called_clean(self) -> None:
         self.go_to_rule("Bool", self.shapes)
         self.page.wait("document.querySelector('.findings')")
@@ -547,6 +563,17 @@ class AgainstVictoriaMetrics(EitherServer, Pages):
         self.assertEqual(self.page.evaluate("document.querySelector('svg .series').getAttribute('d').split('M').length"), 2)
         self.assertEqual(self.periods("firing"), [[1, 1]])
         self.check_looks("gap")
+
+    def test_a_graph_warns_of_functions_that_use_its_whole_range(self) -> None:
+        """The line of Sum is far above its threshold, although each evaluation gets 95."""
+        warned = {"Sum": "running_sum(steady) > 100", "Max": "RANGE_MAX(spike) > 100", "Top": "topk_max(1, heat) > 70",
+                  "Kept": "steady > 90 and keep_last_value(ratio)", "Template": "ttf(clock) < 60"}
+        exact = {"Window": "range_over_time(spike[5m]) > 100", "Plain": "topk(1, heat) > 70"}
+        vmalert = self.start("ranges", one_group([{"alert": name, "expr": expr} for name, expr in (warned | exact).items()]))
+        self.addCleanup(vmalert.stop)
+        for name in warned | exact:
+            self.go_to_rule(name, vmalert)
+            self.assertEqual("whole time range of a query" in self.page.text(), name in warned, name)
 
     def test_a_duration_is_a_threshold(self) -> None:
         vmalert = self.start("late", one_group([{"alert": "Late", "expr": "lag(steady[7d]) > 26h"}]))

@@ -16,6 +16,8 @@ import { counted, figure } from "./words.js";
 
 const FIRST_ROWS = 10, PAGE_ROWS = 50;
 const TYPING_MS = 150;
+// Alertmanager's search takes such matchers. Here they are text, so that they find the expressions that contain them.
+const MATCHER = /!=|=~|!~/;
 
 /** As a search finds them. @param {Labels | undefined} labels */
 export const labelsText = (labels) => Object.entries(labels ?? {}).map((pair) => pair.join("=")).join("\n");
@@ -171,6 +173,8 @@ export class Listing {
                     h("p.soft", { role: "status" }, `${counted(rowCount, kind.row)} in ${counted(shown.length, kind.entry)}`),
                     h("p.actions", null, this.viewOrder(),
                         action(this.areOpen ? "Collapse all" : "Expand all", () => this.openAll(!this.areOpen), { "data-key": "e" })))),
+            MATCHER.test(this.search) &&
+                h("p.warning", null, "The search looks for the text that you typed. It does not evaluate the matchers !=, =~ and !~."),
             shown.length ? this.list.view(partOf(shown, this.place), (entry) => this.viewEntry(entry))
                 : empty("other", "Nothing matches",
                     this.uncertain.includes(this.state) && `It is not known of every ${kind.row} whether it belongs here.`)];

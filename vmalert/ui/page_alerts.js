@@ -174,7 +174,8 @@ export class AlertPage {
             viewHold(a), ruleProblems([rule]), a.state === "firing" && notifierProblems(this.targets)],
         viewLag(rule), viewMoved(this.match, this.groupId), !a && others.map((link) => h("p", null, link)), this.graph?.view(),
         a && panel("Details", facts([["Annotations", annotations(a.annotations)],
-            ["Value", [a.value, h("span.soft", null, " (the last value that an evaluation has returned for this alert)")]],
+            ["Value", [a.value, h("span.soft", null, // the API has a float32, as upstream's does
+                " (the last value that an evaluation has returned for this alert, rounded to about 7 digits)")]],
             ["Expression", h("pre", null, a.expression)], ["Labels", chips(a.labels)]])),
         episode && panel("Details", facts([["Present expression", h("pre", null, rule.query)], ["Labels", chips(episode.labels)]])));
     }

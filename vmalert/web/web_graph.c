@@ -157,6 +157,8 @@ static void put_head(struct graph *g, const struct subject *s, const struct thre
     const struct condition *c = &g->queries.condition;
     if (c->is_incomplete)
         json_member_bool(w, "has_other_conditions", true);
+    if (g->queries.depends_on_range)
+        json_member_bool(w, "depends_on_range", true);
     if (c->with_series.node) {
         json_member_object(w, "limit");
         json_member_str(w, "op", mql_op_text(c->with_series.op));
