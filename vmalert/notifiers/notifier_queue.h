@@ -41,9 +41,11 @@
 #define NOTIFIER_REQUEST_GAP DUR_MS(100)
 #define NOTIFIER_PLENTY      512
 #define NOTIFIER_PLENTY_BUSY 1024 // replaces NOTIFIER_PLENTY while a request is in flight
-// An alert with a shorter lifetime than this is urgent, since it might expire during the wait.
-#define NOTIFIER_URGENT_LIFETIME    DUR_SECONDS(1)
+// These replace NOTIFIER_REQUEST_GAP and NOTIFIER_PLENTY while an urgent alert waits: see is_urgent
+// in notifier_tenant.c.
 #define NOTIFIER_REQUEST_GAP_URGENT DUR_MS(5)
+#define NOTIFIER_PLENTY_URGENT      64
+#define NOTIFIER_URGENT_LIFETIME    DUR_SECONDS(1)
 
 // An unused tenant is freed after one to two times this duration.
 #define TENANT_IDLE_TIME DUR_HOURS(1)

@@ -176,15 +176,21 @@ static bool outranks(const struct notice *older, const struct notice *newer, str
     return is_weaker && (!older->is_firing || older->end > env_now(env));
 }
 
-static bool is_urgent(const struct notice *notice)
+static bool is_urgent(const struct notifier_tenant *tenant, const struct notice *notice)
 {
     dur_ns lifetime = sub_saturated(notice->end, notice->all->evaluated_at);
-    return notice->is_firing && lifetime < NOTIFIER_URGENT_LIFETIME;
+    if (notice->is_firing && lifetime < NOTIFIER_URGENT_LIFETIME) // it might expire while it waits
+        return true;
+    if (tenant->accepts_remembered) // this is Tocsin's Alertmanager
+        return false;
+    // One rule fires NodeDown, and the next one fires an alert that NodeDown inhibits. If both come
+    // in one request, upstream's Alertmanager may notify the second before it knows the inhibitor.
+    return notice_is_owed(notice, tenant->queue->notifier) || notice->is_remembered;
 }
 
 static void add_to_order(struct notifier_tenant *tenant, const struct notice *waiting)
 {
-    tenant->has_urgent |= is_urgent(waiting);
+    tenant->has_urgent |= is_urgent(tenant, waiting);
     send_order_add(&tenant->order, waiting->all->rule_key, waiting->alert->labels);
 }
 
@@ -212,7 +218,7 @@ void notifier_tenant_put(struct notifier_tenant *tenant, struct notice *notice, 
     } else if (outranks(older, notice, all->env)) {
         mark_missed(tenant, notice);
     } else {
-        tenant->has_urgent |= set == &tenant->waiting && is_urgent(notice);
+        tenant->has_urgent |= set == &tenant->waiting && is_urgent(tenant, notice);
         notices_ref(notice->all);
         map_replace_item(set, hash_of(notice), older, notice);
         notices_unref(older->all);

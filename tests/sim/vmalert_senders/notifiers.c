@@ -11,7 +11,7 @@ struct manager { // an Alertmanager
     struct scene *scene;
     struct buf told; // "a=1 b=2|a=3|": requests with alerts and their ends, in s
     dur_ns delay;    // of its answers
-    bool is_silent;
+    bool is_silent, is_tocsin;
 };
 
 struct scene {
@@ -54,6 +54,8 @@ static void take_alerts(void *owner, const struct http_exchange *request,
     buf_put_c(&m->told, '|');
     answer->fate = m->is_silent ? SIM_HTTP_NEVER : SIM_HTTP_REPLIES;
     answer->delay = m->delay;
+    if (m->is_tocsin)
+        answer->header = (struct http_header){S("Tocsin-Accepts"), S("remembered")};
     arena_done(&mem);
 }
 
@@ -270,10 +272,10 @@ static void rules_in_a_row_share_a_request(void **state)
     static const char *const RULES[] = {"a=1", "b=1", "c=1"};
     for (size_t i = 0; i < ARRAY_LEN(RULES); i++) {
         tell(&s, RULES[i]);
-        sim_run(s.world, NOTIFIER_REQUEST_GAP / 4);
+        sim_run(s.world, NOTIFIER_REQUEST_GAP_URGENT / 4);
         check_told(&s, 0, "a=1 |");
     }
-    sim_run(s.world, NOTIFIER_REQUEST_GAP / 2);
+    sim_run(s.world, NOTIFIER_REQUEST_GAP_URGENT / 2);
     check_told(&s, 0, "a=1 |b=1 c=1 |");
     scene_done(&s);
 }
@@ -318,11 +320,31 @@ static void resends_wait_for_each_other(void **state)
     scene_done(&s);
 }
 
-static void starts_and_resolutions_share_a_request(void **state)
+static void upstream_gets_a_start_or_resolution_without_waiting(void **state)
 {
     (void)state;
     struct scene s;
     scene_init_near(&s);
+    s.alerts[0]->owed_to = s.alerts[2]->owed_to = ALERT_TO_ALL;
+    evaluate(&s, 'a');
+    evaluate(&s, 'b');
+    evaluate(&s, 'c');
+    check_names(&s, "a|bc|");
+    evaluate(&s, 'd');
+    check_names(&s, "a|bc|");
+    s.alerts[3]->life.state = ALERT_INACTIVE; // replaces its waiting resend
+    s.alerts[3]->owed_to = ALERT_TO_ALL;
+    evaluate(&s, 'd');
+    check_names(&s, "a|bc|d|");
+    scene_done(&s);
+}
+
+static void tocsin_gets_starts_and_resolutions_together(void **state)
+{
+    (void)state;
+    struct scene s;
+    scene_init_near(&s);
+    s.managers[0].is_tocsin = true;
     s.alerts[0]->owed_to = s.alerts[1]->owed_to = s.alerts[2]->owed_to = ALERT_TO_ALL;
     s.alerts[2]->life.state = ALERT_INACTIVE;
     evaluate(&s, 'a');
@@ -352,7 +374,8 @@ int test_notifiers(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rules_in_a_row_share_a_request),
         cmocka_unit_test(resends_wait_for_each_other),
-        cmocka_unit_test(starts_and_resolutions_share_a_request),
+        cmocka_unit_test(upstream_gets_a_start_or_resolution_without_waiting),
+        cmocka_unit_test(tocsin_gets_starts_and_resolutions_together),
         cmocka_unit_test(a_resend_that_expires_soon_does_not_wait),
         cmocka_unit_test(a_silent_notifier_delays_nobody_and_learns_what_is_new),
         cmocka_unit_test(what_a_notifier_missed_is_noted_for_it_alone),
