@@ -155,6 +155,7 @@ struct group {
     struct group_schedule schedule;
     struct group_reservation reservation;
     struct escalation *escalation; // NULL unless the route is an escalation
+    mono_ns next_fallback_at;      // when a fallback's next wait ends, as of its last check
     struct list flushes;           // under way, oldest first
     struct labels *rendered;       // the route's labels for the API; NULL: none, or outdated
     char uuid[UUID_BYTES + 1];

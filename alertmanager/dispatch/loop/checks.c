@@ -182,6 +182,7 @@ static void check_escalation(struct group *g)
 static void check_fallback(struct group *g)
 {
     const struct fallback_status status = fallback_check(g);
+    g->next_fallback_at = status.next_due_at;
     if (status.check_in != DUR_MAX)
         schedule_waits_check(g, status.check_in);
     if (status.is_any_newly_due) // the page does not wait for the group's next regular flush

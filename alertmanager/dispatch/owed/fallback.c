@@ -129,6 +129,23 @@ static mono_ns next_plan_at(const struct group *primary, uint64_t hash)
     return primary ? MIN(last_retry_at, group_next_tick(primary)) : MONO_NEVER;
 }
 
+// Predicts what wait_over_delay will decide when a wait ends at `due_at`. If one alert falls back
+// at 10:05, and the wait of a second one ends at 10:06, the second one is notified at 10:10.
+static mono_ns flush_for_wait(const struct group *g, mono_ns due_at)
+{
+    mono_ns now = group_mono_now(g), other_at = g->next_fallback_at;
+    dur_ns interval = g->notify.group_interval;
+    if (due_at <= now)
+        return due_at;
+    time_ns recently = add_saturated(due_at - interval, env_epoch(group_env(g)));
+    if (wait_over_delay(g, recently) > 0) // the fallback has been notified of another alert
+        return group_first_flush_from(g, next_regular_tick(g), due_at);
+    bool will_another_fall_back = other_at > now && other_at < due_at;
+    if (will_another_fall_back && due_at - other_at < interval)
+        return group_first_flush_from(g, other_at, due_at);
+    return due_at;
+}
+
 // The API and the web UI show this time. No notification depends on it.
 mono_ns fallback_page_at(const struct group *g, const struct labels *labels)
 {
@@ -152,7 +169,7 @@ mono_ns fallback_page_at(const struct group *g, const struct labels *labels)
     // alert returned. The page then goes with the fallback's next flush.
     if (m->mark.is_fallback_due && due_at <= group_mono_now(g))
         return group_next_tick(g);
-    return due_at;
+    return flush_for_wait(g, due_at);
 }
 
 // Records in the primary's episodes that the alert has resolved. A primary group that waits for its

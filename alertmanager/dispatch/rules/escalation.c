@@ -12,8 +12,6 @@
 // All routes have a group_interval of 5m, and the ordinary route has a group_wait of 0s.
 #include "alertmanager/dispatch/rules/rules.h"
 
-#define SAME_FLUSH DUR_MS(100) // the jitter between groups that are flushed at the same times
-
 // ---- finding an alert's wait -------------------------------------------------------------------
 
 // A wait is stored under a hash of its level's group key, receiver and length. An edit of any of
@@ -307,6 +305,15 @@ mono_ns escalation_due_at(const struct group *g, const struct labels *labels)
 
     // The escalation does not come before an ordinary page that is still in the future.
     mono_ns page_at = levels_ordinary_page_at(g, m->alert, &w);
-    return MAX(add_saturated(since, g->route->wait),
-               page_at > group_mono_now(g) ? page_at : TIME_MIN);
+    mono_ns over_at = add_saturated(since, g->route->wait);
+    if (page_at <= MAX(over_at, group_mono_now(g)))
+        return over_at;
+
+    // Another alert escalates at 10:03, and this one pages the person on call at 10:10. With a
+    // group_interval of 10m, the lead gets this alert at 10:13.
+    const struct escalation *e = g->escalation;
+    if (g->entry_count == 1)
+        return page_at;
+    mono_ns flush_at = e->is_due ? next_regular_tick(g) : MIN(e->due_at, page_at);
+    return group_first_flush_from(g, flush_at, page_at);
 }

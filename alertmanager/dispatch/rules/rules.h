@@ -9,8 +9,11 @@
 // ---- timing.c, restored.c ----------------------------------------------------------------------
 
 #define WAITS_CHECK_INTERVAL_MIN DUR_SECONDS(1)
+#define SAME_FLUSH DUR_MS(100) // the jitter between groups that are flushed at the same times
 
 dur_ns group_time_to_phase(const struct group *g, time_ns phase);
+// Returns the first regular flush from `at` on, if the group has one at `flush_at`.
+mono_ns group_first_flush_from(const struct group *g, mono_ns flush_at, mono_ns at);
 dur_ns group_wait_left(const struct group *g, time_ns arrived_at);
 bool alert_is_old_at(const struct group *g, const struct alert *a, time_ns at);
 bool alert_can_be_inhibited(const struct group *g, const struct alert *a);

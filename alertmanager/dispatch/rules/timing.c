@@ -26,6 +26,15 @@ dur_ns group_time_to_phase(const struct group *g, time_ns phase)
     return since < 0 ? interval : interval - since % interval;
 }
 
+mono_ns group_first_flush_from(const struct group *g, mono_ns flush_at, mono_ns at)
+{
+    dur_ns interval = g->notify.group_interval;
+    dur_ns left = sub_saturated(at, add_saturated(flush_at, SAME_FLUSH));
+    if (left <= 0)
+        return MAX(flush_at, at);
+    return add_saturated(flush_at, mul_saturated((left - 1) / interval + 1, interval));
+}
+
 dur_ns group_wait_left(const struct group *g, time_ns arrived_at)
 {
     return g->route->group_wait - MAX(sub_saturated(env_now(group_env(g)), arrived_at), 0);
