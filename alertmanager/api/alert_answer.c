@@ -93,7 +93,7 @@ static bool explain_wait(const struct facts *f, struct alert_answer *answer)
             S("It is notified unless the alert is acknowledged"));
     else
         say(answer, due_at ? ANSWER_SCHEDULED : ANSWER_UNNEEDED,
-            due_at ? "is waiting" : "is not needed",
+            due_at ? "is waiting" : "is on standby",
             arena_printf(f->mem, "It is notified only if %.*s does not accept the alert",
                          STR(primary->receiver->name)));
     return true;

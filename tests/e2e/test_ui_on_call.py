@@ -155,7 +155,7 @@ class UiOnCall(OnCall):
         page.click("sms", ".body")
         page.wait_text("sms (fallback) is waiting until", ".answers")
         self.sink.answers["/hook/team"] = 200
-        page.wait_text("sms (fallback) is not needed", ".answers")
+        page.wait_text("sms (fallback) is on standby", ".answers")
         page.click("Alerts", "nav")
         page.wait_text("team, notified")
         self.assertNotIn("sms", page.text(".card"))
