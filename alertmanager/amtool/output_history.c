@@ -106,7 +106,7 @@ static void describe_firing(struct details *d)
     if (has_outcome(d, "firing"))
         begin_clause(d, "still firing");
     else if (has_outcome(d, "unknown"))
-        begin_clause(d, "its resolution was not recorded");
+        begin_clause(d, "no end is recorded");
     else
         add_duration(d, has_outcome(d, "expired") ? "expired after " : "resolved after ", "time",
                      "resolvedAt");

@@ -40,7 +40,7 @@ const placeOf = (e) => e.place ?? e.alerts?.[0]?.place;
 
 /** What has become of a `firing` event. @param {HistoryEvent} e */
 export const episodeOutcome = (e) => (e.resolvedAt ? `${e.outcome} after ${between(e.time, e.resolvedAt)}`
-    : e.outcome === "firing" ? "still firing" : "its resolution was not recorded");
+    : e.outcome === "firing" ? "still firing" : "no end is recorded");
 
 /** The server classifies the alert of a `firing` event. @param {HistoryEvent} e */
 const severityOf = (e) => e.severity ?? "other";

@@ -170,8 +170,7 @@ static void pages_become_one_line_per_event(void **state)
     check_streams(
         w,
         "Time      Event   Receiver          Details\n"
-        "02:10:00  firing                    Disk{host=\"a\\x1b[31m\\n\"}: its resolution was not "
-        "recorded\n"
+        "02:10:00  firing                    Disk{host=\"a\\x1b[31m\\n\"}: no end is recorded\n"
         "02:20:00  muted                     inhibition; by Down\n"
         "02:30:00  failed  pager/webhook[0]  delivered after 1m5s; 1 firing\n"
         "02:40:00  failed  pager/webhook[0]  NOT DELIVERED; 1 firing; error: 400\n"
