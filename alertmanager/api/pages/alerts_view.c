@@ -439,7 +439,7 @@ static void order_next(struct alerts_view *s)
         for (size_t i = s->from; i < s->to; i++)
             card_finish(s->order[i]);
         s->next = s->from;
-        s->step = VIEW_BREAKS_DOWN;
+        s->step = VIEW_FINDS_PLACES;
         return;
     }
     struct card *c = container_of(heap_first(&s->heap), struct card, node);
@@ -449,6 +449,21 @@ static void order_next(struct alerts_view *s)
         s->around = NULL;
     }
     s->order[s->next++] = c;
+}
+
+static void find_places_next(struct alerts_view *s)
+{
+    if (s->next == s->to) {
+        places_distinguish(s->places.items, s->places.count);
+        s->next = s->from;
+        s->step = VIEW_BREAKS_DOWN;
+        return;
+    }
+    struct arena *mem = &s->query.mem;
+    const struct card *c = s->order[s->next++];
+    vec_push_in(&s->places, mem, pages_place(c->rows[0].alert, mem));
+    for (size_t i = c->rows_from; i < c->row_count; i++)
+        vec_push_in(&s->places, mem, pages_place(c->rows[i].alert, mem));
 }
 
 static void break_down_next(struct alerts_view *s)
@@ -493,6 +508,9 @@ bool alerts_view_continue(struct alerts_view *s)
             break;
         case VIEW_ORDERS:
             order_next(s);
+            break;
+        case VIEW_FINDS_PLACES:
+            find_places_next(s);
             break;
         case VIEW_BREAKS_DOWN:
             break_down_next(s);

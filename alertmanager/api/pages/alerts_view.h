@@ -4,7 +4,7 @@
 // and the window is the range of cards on the screen.
 //
 //   each alert ─► filter, words ─► its routes ─► totals, facets, its card ─► order ─► window
-//   ─► breakdowns and deliveries of the window's cards
+//   ─► places, breakdowns and deliveries of the window's cards
 //
 // An alert's main route decides its card. Among the routes that the request selects, it is the
 // first that is neither muted nor an escalation; failing that, the first that is not muted, or the
@@ -85,8 +85,9 @@ struct alerts_view {
     struct alert *others[VIEW_NAMED_MAX]; // references to the first ones
     struct facets labels, receivers;
     struct map cards;
-    struct card **order; // the cards (alert groups) in display order, up to index `to`
-    size_t from, to;     // the requested range of cards, as indexes into `order`
+    struct card **order;      // the cards (alert groups) in display order, up to index `to`
+    size_t from, to;          // the requested range of cards, as indexes into `order`
+    VEC(struct place) places; // in query.mem; for each of those cards, its lead and then its rows
 
     // The progress.
     enum {
@@ -95,6 +96,7 @@ struct alerts_view {
         VIEW_READS_OTHERS,
         VIEW_HEAPS,
         VIEW_ORDERS,
+        VIEW_FINDS_PLACES,
         VIEW_BREAKS_DOWN,
         VIEW_CHECKS_DELIVERIES,
         VIEW_IS_DONE,

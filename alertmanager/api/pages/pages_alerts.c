@@ -209,16 +209,7 @@ static void put_card(struct json_writer *w, const struct alerts_view *s, const s
 
 static void put_cards(struct json_writer *w, const struct alerts_view *s)
 {
-    defer(arena_done) struct arena mem = {0};
-    VEC(struct place) places = {0};
-    for (size_t i = s->from; i < s->to; i++) {
-        const struct card *c = s->order[i];
-        vec_push_in(&places, &mem, pages_place(c->rows[0].alert, &mem));
-        for (size_t k = c->rows_from; k < c->row_count; k++)
-            vec_push_in(&places, &mem, pages_place(c->rows[k].alert, &mem));
-    }
-    places_distinguish(places.items, places.count);
-    const struct place *next = places.items;
+    const struct place *next = s->places.items;
     json_member_array(w, "items");
     for (size_t i = s->from; i < s->to && !w->out->is_full; i++)
         put_card(w, s, s->order[i], &next);
