@@ -3,7 +3,8 @@
 // so a page stays open for older events of its other integrations, and is counted when it closes.
 //
 // Deliveries with the same `page` are one page, unless an integration occurs again, as it does
-// with each repeat. That rule also joins the deliveries whose `page` is unknown.
+// with each repeat. That rule also joins the deliveries whose `page` is unknown. Deliveries at the
+// same time belong together, rather than to a later repeat (keep_for_older_repeat).
 #include "alertmanager/history/history_summary.h"
 
 #include "notify/notify.h"
@@ -11,6 +12,7 @@
 
 #define OPEN_PAGES_MAX   20000
 #define ACK_DELAYS_MAX   500000
+#define TOGETHER_WITHIN  DUR_SECONDS(5) // integrations that work deliver one page within this time
 #define NIGHT_FIRST_HOUR 22
 #define DAY_FIRST_HOUR   8
 
@@ -20,7 +22,10 @@ struct page {
     time_ns first_at;        // of its deliveries
     time_ns acknowledged_at; // 0: it was not
     bool is_repeat, is_escalation, has_role, has_members;
-    VEC(uint64_t) integrations;       // hashes of their names
+    VEC(uint64_t) integrations; // hashes of their names
+    // How many of the integrations have delivered well after first_at, and when the first of them.
+    size_t later_count;
+    time_ns later_at;
     VEC(struct history_name *) names; // those that it counts for, with duplicates
 };
 
@@ -122,7 +127,7 @@ static void page_free(struct page *p)
     mem_free(p);
 }
 
-static void close_page(struct history_summary *s, struct page *p)
+static void count_page_for_names(struct history_summary *s, const struct page *p)
 {
     s->page_count++;
     for (size_t i = 0; i < p->names.count; i++) {
@@ -131,6 +136,11 @@ static void close_page(struct history_summary *s, struct page *p)
             count_page(s, p, name);
         name->last_page = s->page_count;
     }
+}
+
+static void close_page(struct history_summary *s, struct page *p)
+{
+    count_page_for_names(s, p);
     list_remove(&p->node);
     map_remove_item(&s->open_pages, p->key, p);
     page_free(p);
@@ -147,13 +157,39 @@ static void make_room(struct history_summary *s, time_ns time)
     close_page(s, p);
 }
 
-static bool has_integration(const struct page *p, uint64_t integration)
+// Returns the index in p->integrations, or their count if the page lacks the integration.
+static size_t find_integration(const struct page *p, uint64_t integration)
 {
-    for (size_t i = 0; i < p->integrations.count; i++) {
-        if (p->integrations.items[i] == integration)
-            return true;
-    }
-    return false;
+    size_t i = 0;
+    while (i < p->integrations.count && p->integrations.items[i] != integration)
+        i++;
+    return i;
+}
+
+static bool is_together(const struct page *p, time_ns time)
+{
+    return sub_saturated(p->first_at, time) <= TOGETHER_WITHIN;
+}
+
+// Only the pager gets a repeat at 11:00, so the chat's delivery of 10:30 has joined that page. Now
+// the pager's delivery of 10:30 shows that these were two repeats. This counts the later one, and
+// leaves the deliveries of 10:30 in `p`.
+static void keep_for_older_repeat(struct history_summary *s, struct page *p)
+{
+    struct page later = *p;
+    later.first_at = p->later_at;
+    count_page_for_names(s, &later);
+    p->integrations.count -= p->later_count;
+    memmove(p->integrations.items, p->integrations.items + p->later_count,
+            p->integrations.count * sizeof(uint64_t));
+    p->later_count = 0;
+    p->names.count = 0;
+}
+
+// Returns whether no older delivery can change the page.
+static bool is_complete(const struct page *p, uint64_t integration_count)
+{
+    return p->integrations.count == integration_count && !(p->is_repeat && p->later_count > 0);
 }
 
 // Adds a delivery to the open page of its receiver and group, or to a new page. Returns that page.
@@ -166,7 +202,10 @@ static struct page *add_to_page(struct history_summary *s, struct history_db *db
     uint64_t integration = hash_seeded(s->seed, e->integration);
 
     struct page *p = map_find(&s->open_pages, key, map_eq_any, NULL);
-    if (p && has_integration(p, integration))
+    size_t index = p ? find_integration(p, integration) : 0;
+    if (p && is_repeat && index < p->later_count && is_together(p, e->time))
+        keep_for_older_repeat(s, p);
+    else if (p && index < p->integrations.count)
         close_page(s, take(&p));
     if (!p) {
         make_room(s, e->time);
@@ -178,6 +217,10 @@ static struct page *add_to_page(struct history_summary *s, struct history_db *db
                            .has_members = e->members.n > 0};
         map_insert(&s->open_pages, key, p);
         list_append(&s->open_order, &p->node);
+    }
+    if (!is_together(p, e->time)) {
+        p->later_count = p->integrations.count;
+        p->later_at = p->first_at;
     }
     vec_push(&p->integrations, integration);
     p->first_at = e->time;
@@ -250,7 +293,7 @@ static void add_notification(struct history_summary *s, struct history_db *db,
     bool is_page = e->kind == HISTORY_DELIVERED && is_for_firing(e);
     struct page *page = is_page ? add_to_page(s, db, e) : NULL;
     count_for_names(s, db, e, page);
-    if (page && page->integrations.count == e->integration_count) // no delivery is missing
+    if (page && is_complete(page, e->integration_count))
         close_page(s, page);
 }
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "alertmanager/history/history_db.h"
+#include "alertmanager/history/history_summary.h"
 #include "base/core/numbers/rand.h"
 #include "base/text/codec/pb.h"
 #include "tests/support/check.h"
@@ -194,6 +195,45 @@ static void a_missed_resolution_does_not_join_two_outages(UNUSED void **state)
     assert_int_equal(fired.found[0].other_time, NOW);
     assert_int_equal(fired.found[1].other_time, 0);
     peer_done(&p);
+}
+
+// Takes a receiver's deliveries of a repeat, newest first: `p` by its pager, and `c` by its chat. A
+// space is half an hour.
+static uint64_t count_repeats(const char *deliveries)
+{
+    struct history_scan scan = {.filter = {.from = 0, .to = NOW}};
+    defer(history_summary_done) struct history_summary summary = {0};
+    history_summary_init(&summary, &scan, 1, 1);
+    struct history_event e = {.kind = HISTORY_DELIVERED,
+                              .time = NOW,
+                              .labels = S("\x09"
+                                          "alertname\x04"
+                                          "Down"),
+                              .cause = S("repeat interval elapsed"),
+                              .receiver = S("team"),
+                              .integration_count = 2,
+                              .firing_count = 1};
+    for (const char *by = deliveries; *by; by++) {
+        e.time -= *by == ' ' ? DUR_MINUTES(30) : DUR_MS(1);
+        e.integration = (str){by, 1};
+        if (*by != ' ')
+            history_summary_add(&summary, NULL, &e);
+    }
+    history_summary_finish(&summary);
+    uint64_t count = 0;
+    map_each (const struct history_name, receiver, &summary.receivers)
+        count += receiver->repeats;
+    return count;
+}
+
+static void deliveries_at_the_same_time_are_one_repeat_in_either_order(UNUSED void **state)
+{
+    assert_int_equal(count_repeats("pc cp pc"), 3);
+    assert_int_equal(count_repeats("c p c p"), 2); // the chat is late
+    assert_int_equal(count_repeats("c p pc"), 2);
+    assert_int_equal(count_repeats("p pc c"), 3);
+    assert_int_equal(count_repeats("p cp c"), 3);
+    assert_int_equal(count_repeats("p cp cp c"), 4);
 }
 
 static void a_muting_counts_once_per_episode_and_cause(UNUSED void **state)
@@ -870,6 +910,7 @@ int test_history_db(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(peers_agree_on_each_episode_once),
         cmocka_unit_test(a_missed_resolution_does_not_join_two_outages),
+        cmocka_unit_test(deliveries_at_the_same_time_are_one_repeat_in_either_order),
         cmocka_unit_test(a_muting_counts_once_per_episode_and_cause),
         cmocka_unit_test(a_muting_counts_once_although_the_peers_saw_it_differently),
         cmocka_unit_test(failures_with_two_keys_merge_only_if_no_alert_is_new),
