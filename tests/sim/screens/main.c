@@ -19,8 +19,9 @@
 // Flushes are whole seconds apart, so few coincide with an action.
 #define STEP DUR_MS(20141)
 // A wait follows a change at its next check, and those are up to 10 s apart.
-#define TOLERANCE        DUR_SECONDS(11)
-#define ACTION_PERCENT   5 // of the steps, for each alert
+#define TOLERANCE DUR_SECONDS(11)
+#define TOGETHER  DUR_SECONDS(5) // two webhooks that ring within this time have got the same page
+#define ACTION_PERCENT   5       // of the steps, for each alert
 #define ACK_ID_BYTES_MAX 64
 
 struct announced {           // what the card has said about one person since the last action
@@ -334,6 +335,26 @@ static size_t figure_of(const json *report, enum person p, const char *key)
     return 0;
 }
 
+// Returns whether ring `i` and the next one are on different webhooks, and at most `within` apart.
+static bool is_pair(const struct tally *t, size_t i, dur_ns within)
+{
+    const struct ring *rings = t->rings.items;
+    return i + 1 < t->rings.count && rings[i].by != rings[i + 1].by &&
+           rings[i + 1].at - rings[i].at <= within;
+}
+
+// A page on both webhooks counts once, even if one of them is late. But if only the chat gets a
+// repeat at 10:00, both get one at 10:30, and only the pager gets one at 11:00, these are three.
+static size_t count_pages(const struct tally *t)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < t->rings.count; i++, count++) {
+        if (is_pair(t, i, TOGETHER) || (is_pair(t, i, DUR_MAX) && !is_pair(t, i + 1, TOGETHER)))
+            i++;
+    }
+    return count;
+}
+
 static void check_report(struct shift *s)
 {
     for (size_t alert = 0; alert < ALERT_COUNT; alert++) {
@@ -348,7 +369,7 @@ static void check_report(struct shift *s)
         size_t own_pages = 0, own_repeats = 0;
         for (size_t i = 0; i < phone->tallies.count; i++) {
             const struct tally *t = &phone->tallies.items[i];
-            size_t count = MAX(t->counts[PAGER], t->counts[CHAT]); // a page on both counts once
+            size_t count = count_pages(t);
             own_pages += count;
             own_repeats += t->is_repeat ? count : 0;
         }

@@ -48,8 +48,10 @@ static void ring(struct site *s, enum person to, enum webhook by, str payload)
     if (seeds_log_level())
         fprintf(stderr, "%9.2f %s's %s gets alert %d: %.*s\n", dur_to_seconds(sim_now(s->world)),
                 person_name(to), WEBHOOKS[by], (int)alert, STR(reason));
-    if (is_firing)
-        tally_of(phone, hash_mix(alert, xxh64(starts_at)), is_repeat)->counts[by]++;
+    if (is_firing) {
+        struct tally *tally = tally_of(phone, hash_mix(alert, xxh64(starts_at)), is_repeat);
+        vec_push(&tally->rings, ((struct ring){sim_true_time(s->world), by}));
+    }
     if (by == CHAT && is_firing)
         phone->chat_paged_at[alert] = sim_true_time(s->world);
     if (by != PAGER)
@@ -144,6 +146,8 @@ void site_end(struct site *s)
 {
     lone_peer_done(&s->peer);
     for (enum person p = ON_CALL; p < PERSON_COUNT; p++) {
+        for (size_t i = 0; i < s->phones[p].tallies.count; i++)
+            vec_done(&s->phones[p].tallies.items[i].rings);
         vec_done(&s->phones[p].tallies);
         for (size_t alert = 0; alert < ALERT_COUNT; alert++)
             vec_done(&s->phones[p].chat_tries[alert]);

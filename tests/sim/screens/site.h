@@ -30,10 +30,15 @@ struct site_plan {
 // A person has two webhooks. The chat may fail, and then gets its pages later than the pager.
 enum webhook { PAGER, CHAT, WEBHOOK_COUNT };
 
+struct ring {
+    time_ns at;
+    enum webhook by;
+};
+
 struct tally {       // the first pages, or the repeats, that a person has got about one outage
     uint64_t outage; // a hash of the alert's number and its startsAt
     bool is_repeat;
-    size_t counts[WEBHOOK_COUNT];
+    VEC(struct ring) rings; // oldest first
 };
 
 struct phone {
