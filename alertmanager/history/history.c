@@ -50,6 +50,7 @@ struct event_chunk { // holds about CHUNK_BYTES; the batch may hold more
 struct history {
     struct history_options opt;
     struct log log;
+    time_ns created_at;
     enum history_state state;
     struct history_stats stats;
     struct arena scratch;
@@ -287,7 +288,8 @@ static void drop_queues(struct history *h)
 
 // ---- writing -----------------------------------------------------------------------------------
 
-static struct history_event event_of(const struct episode_entry *entry, struct arena *mem)
+static struct history_event event_of(const struct history *h, const struct episode_entry *entry,
+                                     struct arena *mem)
 {
     const struct alert *a = entry->alert;
     const struct alert_episode *episode = &entry->episode;
@@ -302,6 +304,7 @@ static struct history_event event_of(const struct episode_entry *entry, struct a
     };
     if (episode->outcome != OUTCOME_FIRING) {
         e.other_time = episode->ended_at;
+        e.is_start_guessed = episode->began_at < h->created_at;
         e.ends_at = a->ends_at.t;
         e.outcome = episode->outcome == OUTCOME_EXPIRED ? S("expired") : S("resolved");
     }
@@ -332,7 +335,7 @@ static void add_episodes(struct history *h)
         struct episode_chunk *chunk = list_item(h->episodes.next, struct episode_chunk, node);
         for (size_t i = 0; i < chunk->count; i++) {
             arena_clear(&h->scratch);
-            struct history_event e = event_of(&chunk->items[i], &h->scratch);
+            struct history_event e = event_of(h, &chunk->items[i], &h->scratch);
             chunk_add(h, h->batch, &e);
         }
         episode_chunk_free(h, chunk);
@@ -507,6 +510,7 @@ struct history *history_new(const struct history_options *opt)
         .opt = *opt,
         .log = log_with(&opt->env->log, LOG_C("component", "history")),
         .gap = {.kind = HISTORY_GAP, .subject = opt->db.seed, .peer = opt->db.peer},
+        .created_at = env_now(opt->env),
         .recent = mem_zalloc(RECENT_EPISODES * sizeof(struct episode_entry *)),
         .db = history_db_new(&opt->db),
         .write = {.run = run_write, .on_done = on_written},

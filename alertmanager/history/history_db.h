@@ -124,7 +124,9 @@ bool history_filter_needs_receiver(const struct history_filter *f);
 struct history_scan {
     struct history_filter filter;
     struct history_position position; // the last event that was examined
-    bool visits_spanning; // also visits the resolution of an episode that spans the whole range
+    // Also visits the resolution of an episode that spans the whole range, and the starts of later
+    // episodes that have no recorded end.
+    bool visits_spanning;
     // Also visits the starts of earlier episodes that last into the range, or have no recorded end.
     // That reads the keys of all earlier events.
     bool visits_ongoing;

@@ -298,12 +298,19 @@ static bool lasts_until(const struct history_row *row, time_ns time)
     return row->at.kind == HISTORY_FAILED && row->other_time >= time;
 }
 
+// Only a scan with visits_spanning reads rows after its range.
+static bool is_wanted_after_range(const struct history_row *row, time_ns from)
+{
+    if (row->at.kind == HISTORY_FIRING)
+        return row->other_time == 0;
+    return row->at.kind == HISTORY_RESOLVED && row->other_time < from;
+}
+
 static bool may_match(const struct history_row *row, struct wanted wanted)
 {
     if (row->at.time < wanted.from && !lasts_until(row, wanted.from))
         return false;
-    if (row->at.time >= wanted.to &&
-        (row->at.kind != HISTORY_RESOLVED || row->other_time >= wanted.from))
+    if (row->at.time >= wanted.to && !is_wanted_after_range(row, wanted.from))
         return false;
     return (HISTORY_KIND_BIT(row->at.kind) & wanted.kinds) &&
            (row->signature & wanted.signature) == wanted.signature;

@@ -160,8 +160,23 @@ static size_t find_same_episodes(struct writer *w, const struct history_event *e
     return count;
 }
 
+// An alert with a startsAt of 09:50 arrives at 10:00. After a restart, the alert store only knows
+// 09:50, and the episode's end is reported with that start. The merge would then widen the episode,
+// so this puts the recorded start in its place.
+static void replace_guessed_start(struct writer *w, struct history_event *e)
+{
+    e->is_start_guessed = 0;
+    sqlite3_stmt *s = select_earlier(w, e, sub_saturated(e->other_time, 1));
+    struct history_event newest;
+    if (next_stored(w, s, &newest) && !is_start_unseen(&newest))
+        e->time = MAX(e->time, newest.time);
+    sqlite3_reset(s);
+}
+
 static void write_episode(struct writer *w, struct history_event *e)
 {
+    if (e->is_start_guessed)
+        replace_guessed_start(w, e);
     const struct history_row *row = history_db_find(w->db, history_position_of(e), COLUMN_KEYS);
     if (row && row->other_time == e->other_time) // the usual import, which needs no search
         return;

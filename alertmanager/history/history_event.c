@@ -95,6 +95,7 @@ static const struct field FIELDS[] = {
     [33] = FIELD(AS_HASH, route, NULL),
     [34] = FIELD(AS_HASH, page, NULL),
     [35] = FIELD(AS_COUNT, integration_count, NULL),
+    [36] = FIELD(AS_COUNT, is_start_guessed, NULL),
 };
 
 #define each_field(f)                                                                              \

@@ -4,7 +4,7 @@
 // An event is encoded as a protobuf message, whose field numbers are those of FIELDS in
 // history_event.c. Times and hashes are fixed64. Each alert of a notification takes nine bytes: its
 // fingerprint, little-endian, and 1 if it is resolved. Readers skip unknown fields. Release 0.6.0
-// writes neither field 34 nor 35, and earlier releases write no field from 31 on.
+// writes no field from 34 on, and earlier releases write no field from 31 on.
 //
 // Thread: any.
 #pragma once
@@ -88,6 +88,9 @@ struct history_event {
     str intervals, matchers;
     str created_by, user, comment;
     uint64_t lost_count;
+    // FIRING: 1 if the alert began to fire before a restart, so that `time` may only be its
+    // startsAt. Only the queue and the journal have this member; no row does.
+    uint64_t is_start_guessed;
 };
 
 struct history_position { // an event's sort key, which is the same on all peers

@@ -10,8 +10,9 @@
 #include "notify/notify.h"
 #include "notify/text_map.h"
 
-#define OPEN_PAGES_MAX   20000
-#define ACK_DELAYS_MAX   500000
+#define OPEN_PAGES_MAX     20000
+#define ACK_DELAYS_MAX     500000
+#define UNENDED_STARTS_MAX 100000
 #define TOGETHER_WITHIN  DUR_SECONDS(5) // integrations that work deliver one page within this time
 #define NIGHT_FIRST_HOUR 22
 #define DAY_FIRST_HOUR   8
@@ -76,8 +77,28 @@ static void add_ended(struct history_summary *s, str alert_name, time_ns began_a
     bucket_at(s, ended_at)[1].resolved--;
 }
 
+static const time_ns *unended_start_of(const struct history_summary *s, uint64_t fingerprint)
+{
+    return map_find(&s->unended_starts, hash_mix(fingerprint, s->seed), map_eq_any, NULL);
+}
+
+static void note_unended_start(struct history_summary *s, const struct history_event *e)
+{
+    if (unended_start_of(s, e->subject)) // the alert has a later episode
+        return;
+    if (s->unended_starts.count == UNENDED_STARTS_MAX) // the others may count from startsAt
+        return;
+    time_ns *start = arena_new(&s->mem, time_ns);
+    *start = e->time;
+    map_insert(&s->unended_starts, hash_mix(e->subject, s->seed), start);
+}
+
 static void add_start(struct history_summary *s, const struct history_event *e)
 {
+    if (e->other_time == 0)
+        note_unended_start(s, e);
+    if (e->time >= s->scan->filter.to)
+        return;
     struct history_name *name = figures_of(s, &s->alert_names, alert_name_of(e));
     bucket_at(s, e->time)->episodes++;
     if (name) {
@@ -354,6 +375,10 @@ void history_summary_add_firing(struct history_summary *s, const struct labels *
                                 time_ns since, time_ns now)
 {
     const struct history_filter *f = &s->scan->filter;
+    // After a restart, `since` is only the alert's startsAt, which may be long before its arrival.
+    const time_ns *recorded_start = unended_start_of(s, labels->fingerprint);
+    if (recorded_start)
+        since = MAX(since, *recorded_start);
     if (MIN(now, f->to) > MAX(since, f->from) && f->receiver.n == 0 &&
         (!f->has_fingerprint || f->fingerprint == labels->fingerprint) &&
         matchers_match(&f->matchers, labels))
@@ -365,6 +390,7 @@ void history_summary_done(struct history_summary *s)
     map_each (struct page, p, &s->open_pages)
         page_free(p);
     map_done(&s->open_pages);
+    map_done(&s->unended_starts);
     map_done(&s->alert_names);
     map_done(&s->receivers);
     map_done(&s->heartbeats);

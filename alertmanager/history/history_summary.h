@@ -60,6 +60,7 @@ struct history_summary {
     struct history_scan *scan;
     uint64_t seed, notification_count, page_count, ack_count;
     bool keeps_heartbeats;
+    struct map unended_starts; // by fingerprint: when its newest episode without an end began
     struct map open_pages;
     struct list open_order; // the same pages, newest first
 };

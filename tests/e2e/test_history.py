@@ -149,6 +149,28 @@ class History(OnCall):
         self.assertEqual(summary["buckets"][0]["wereFiring"], 1)
         self.assertEqual(self.noise(am, to="1h"), {})
 
+    def test_a_restart_does_not_move_an_episode_back_to_its_starts_at(self):
+        am = self.single(self.quiet_config())
+        old = {name: alert(name, 3600, starts_in=-600) for name in ("Resent", "Restored")}
+        am.post_alerts(list(old.values()))
+        self.expect_kinds([am], ["firing"] * 2, kind="firing")
+        starts = [event["time"] for event in self.events(am, kind="firing")]
+        am.stop()
+        am.start()
+        am.post_alerts([old["Resent"]])
+
+        def longest(**query):
+            return max((row["firingSeconds"] for row in self.history(am, "/summary", **query)["alerts"]), default=0)
+
+        with self.subTest("while the alerts fire"):
+            self.assertLess(longest(), 300)
+        with self.subTest("in a range that ends before their arrival"):
+            self.assertEqual(longest(to="5m"), 0)
+        am.post_alerts([{**firing, "endsAt": rfc3339()} for firing in old.values()])
+        self.expect_kinds([am], ["resolved"] * 2, kind="resolved")
+        self.assertEqual([event["time"] for event in self.events(am, kind="firing")], starts)
+        self.assertLess(longest(), 300)
+
     def test_a_peer_that_gets_no_posts_knows_the_time_of_firing_or_states_none(self):
         peers = a, b = self.cluster("ab", self.quiet_config(), FIRST_PEER_SENDS)
 
