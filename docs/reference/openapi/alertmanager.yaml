@@ -712,7 +712,7 @@ components:
             - `suppressed`: A silence, an inhibiting alert or a time interval suppresses the alert. Time: `until` both the
               silences and the time intervals have ended; absent if the alert is inhibited, or no end is found within 35 days.
             - `sent`: The integration's latest notification had the alert. Time: `notifiedAt`.
-            - `unneeded`: The alert has resolved, an acknowledgement withholds the escalation, the fallback is not needed, or
+            - `unneeded`: The alert has resolved, an acknowledgement withholds the escalation, the fallback is on standby, or
               the receiver has no integrations. Time: `until` the acknowledgement ends.
         summary: {type: string, description: The state in words. They may change.}
         detail: {type: string, description: The cause or the error in words. They may change.}

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/metrics/metrics.h"
 
-#include "base/core/memory/arena.h"
-
 #include <math.h>
 
+#include "base/core/memory/arena.h"
 #include "base/core/numbers/f64.h"
 #include "tests/support/check.h"
 
