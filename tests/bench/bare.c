@@ -59,6 +59,8 @@ int main(int argc, char **argv)
     if (count <= 0)
         die("usage: bench_bare <URL> <count> [journal]");
     int journal = argc == 4 ? open(argv[3], O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600) : -1;
+    if (argc == 4 && journal < 0)
+        die("open the journal");
     CURL *easy = curl_easy_init();
     curl_easy_setopt(easy, CURLOPT_URL, argv[1]);
     curl_easy_setopt(easy, CURLOPT_PROXY, "");
@@ -72,7 +74,7 @@ int main(int argc, char **argv)
     post(easy);
     clock_t began = clock();
     for (long i = 0; i < count; i++) {
-        if (argc == 4)
+        if (journal >= 0)
             notify_durably(easy, journal);
         else
             post(easy);
