@@ -303,10 +303,6 @@ mono_ns escalation_due_at(const struct group *g, const struct labels *labels)
     if (!does_wait_end_in_page(g, &w, m->alert, since))
         return TIME_MIN;
 
-    mono_ns running_since = levels_start_before_delayed_page(g, m->alert, &w);
-    if (running_since != MONO_NEVER)
-        return add_saturated(running_since, g->route->wait);
-
     // The escalation does not come before an ordinary page that is still in the future.
     mono_ns page_at = levels_ordinary_page_at(g, m->alert, &w);
     mono_ns over_at = add_saturated(since, g->route->wait);

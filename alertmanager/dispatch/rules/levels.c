@@ -332,25 +332,6 @@ struct wait_start levels_wait_start(const struct group *g, const struct alert *a
                                .is_now = has_time_come(g, begins_at)};
 }
 
-// The lead's wait begins at 07:58, while a time interval mutes the person on call. After 08:00, the
-// next check brings that person's page forward (loop/checks.c). Until that check, the page seems to
-// await the regular flush, but no level will be late.
-mono_ns levels_start_before_delayed_page(const struct group *g, const struct alert *a,
-                                         const struct wait *w)
-{
-    const struct group_entry *below = find_level_below(g, a);
-    const struct escalation *level = g->escalation;
-    if (level->since == MONO_NEVER && below)
-        level = below->group->escalation;
-    if (level->is_due) // its page has been due already
-        return MONO_NEVER;
-    each_paging_entry (m, g, a) {
-        if (levels_is_page_delayed(m, w))
-            return level->since;
-    }
-    return MONO_NEVER;
-}
-
 // A recovery of this length ends the waits of all levels together. If each level used its own wait,
 // a recovery of 12 minutes would end only the lead's wait, and the manager could be paged first. A
 // level with a wait of 0 is ignored, since every recovery would then end all waits.

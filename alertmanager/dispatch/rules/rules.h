@@ -67,10 +67,6 @@ struct wait_start levels_wait_start(const struct group *g, const struct alert *a
 // is not before the last of them. Returns now if the page was due earlier, or if no ordinary route
 // can page.
 mono_ns levels_ordinary_page_at(const struct group *g, const struct alert *a, const struct wait *w);
-// Returns since when `g` or the level below has waited, if the ordinary page is delayed but is
-// about to be brought forward. Otherwise it returns MONO_NEVER. Only forecasts use this.
-mono_ns levels_start_before_delayed_page(const struct group *g, const struct alert *a,
-                                         const struct wait *w);
 // Returns the shortest wait of the alert's levels. It ignores other levels with a wait of 0.
 dur_ns levels_shortest_wait(const struct group *g, const struct alert *a);
 // In both, m is an entry of an ordinary route.
