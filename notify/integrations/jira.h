@@ -3,10 +3,12 @@
 // and moved through the workflow as the group fires and resolves (developer.atlassian.com, "Search
 // After Write with Search And Reconcile").
 //
-// If a request that creates an issue gets no response, the attempt searches for 30 s before it
-// creates another. A second issue is still possible if the index lags longer, or if a peer takes
-// over that was not waiting when the sending peer crashed. If a person removes the label ALERT{…},
-// the next firing notification creates a new issue too.
+// If a request that creates an issue gets no response, the attempt searches for that issue for 30 s
+// before it creates another. A second issue is still possible if Jira's search lags for longer. It
+// is also possible after a crash of the sending peer, unless the peer that takes over was waiting
+// for that request.
+//
+// If a person removes the label ALERT{…}, the next firing notification creates a new issue.
 //
 // Unlike in upstream, network errors are retried, api.atlassian.com counts as Cloud, and fields
 // that Jira rejects are left out.

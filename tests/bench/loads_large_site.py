@@ -83,7 +83,7 @@ def added_receiver(t: Trial) -> None:
 
 @load("alertmanager/first-edit")
 def first_added_receiver(t: Trial) -> None:
-    """The first row of that load, and the same with a gossip key, which upstream does not have."""
+    """Each of 1,000 receivers has an alert, and a reload adds one receiver. Upstream has no gossip key in either row."""
     address = Stub(t.world).address
     key = t.world.write("gossip.keys", base64.b64encode(os.urandom(32)).decode())
     for title, names, flags in ("without", "abc", []), ("with", "def", [f"--cluster.encryption-key-file={key}"]):
