@@ -123,7 +123,7 @@ static void finish_check(struct group *g)
 
     // The escalation has just become due, and does not wait for the group's next regular flush.
     if (e->is_due && !was_due)
-        schedule_wait_over(g, add_saturated(over_at, env_epoch(opt->env)));
+        schedule_wait_over(g, over_at);
 
     bool is_waiting = e->due_at != MONO_NEVER && !e->is_due;
     pipeline_report_waits(opt->pipeline, &g->notify, is_waiting ? e->check.unhandled_count : 0,

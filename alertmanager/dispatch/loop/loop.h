@@ -31,7 +31,7 @@ void schedule_confirmed(struct group *g); // a sender has resent an alert loaded
 // Flushes an active group after `delay`, besides its regular flushes.
 void schedule_extra_flush(struct group *g, dur_ns delay);
 void schedule_waits_check(struct group *g, dur_ns delay);
-void schedule_wait_over(struct group *g, time_ns since); // see wait_over_delay
+void schedule_wait_over(struct group *g, mono_ns over_at); // see wait_over_delay
 // Schedules the group without group_wait if the ledger shows the alert as notified, or as due to be
 // notified: before a reload or restart, or by a peer.
 void schedule_resume(struct group *g, const struct alert *a, const struct ledger_record *r,

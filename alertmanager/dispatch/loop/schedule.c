@@ -199,10 +199,10 @@ void schedule_waits_check(struct group *g, dur_ns delay)
     schedule_tick(g, TICK_WAITS, delay);
 }
 
-void schedule_wait_over(struct group *g, time_ns since)
+void schedule_wait_over(struct group *g, mono_ns over_at)
 {
     g->schedule.state = GROUP_ACTIVE;
-    schedule_tick(g, TICK_REGULAR, wait_over_delay(g, since));
+    schedule_tick(g, TICK_REGULAR, wait_over_delay(g, group_mono_now(g), over_at));
 }
 
 void schedule_search(struct dispatcher *d)

@@ -129,16 +129,15 @@ static mono_ns next_plan_at(const struct group *primary, uint64_t hash)
     return primary ? MIN(last_retry_at, group_next_tick(primary)) : MONO_NEVER;
 }
 
-// Predicts what wait_over_delay will decide when a wait ends at `due_at`. If one alert falls back
-// at 10:05, and the wait of a second one ends at 10:06, the second one is notified at 10:10.
+// Returns the flush that follows a wait that ends at `due_at`. If one alert falls back at 10:05,
+// and the wait of a second one ends at 10:06, the second one is notified at 10:10.
 static mono_ns flush_for_wait(const struct group *g, mono_ns due_at)
 {
     mono_ns now = group_mono_now(g), other_at = g->next_fallback_at;
     dur_ns interval = g->notify.group_interval;
     if (due_at <= now)
         return due_at;
-    time_ns recently = add_saturated(due_at - interval, env_epoch(group_env(g)));
-    if (wait_over_delay(g, recently) > 0) // the fallback has been notified of another alert
+    if (wait_over_delay(g, due_at, TIME_MIN) > 0) // the fallback has got another alert
         return group_first_flush_from(g, next_regular_tick(g), due_at);
     bool will_another_fall_back = other_at > now && other_at < due_at;
     if (will_another_fall_back && due_at - other_at < interval)
@@ -160,16 +159,17 @@ mono_ns fallback_page_at(const struct group *g, const struct labels *labels)
     // A fallback that has the alert gets its reminders like an ordinary route, without a wait.
     if (has_fallen_back(g, m->alert, page.hash))
         return TIME_MIN;
+    // The primary has been owed a page since an earlier outage, so the wait was over before the
+    // alert returned. The page then goes with the fallback's next flush.
+    bool was_wait_over = m->mark.is_fallback_due && due_at <= group_mono_now(g);
+    mono_ns page_at = was_wait_over ? group_next_tick(g) : flush_for_wait(g, due_at);
+
     // A reminder fails at 10:00, and the alert is acknowledged again at 10:01. The primary's next
     // retry or flush drops the reminder. If that comes before 10:05, nothing falls back.
     bool is_reminder_needless = !page.owes_firing && acks_covering(opt->acks, m->alert, now);
-    if (is_reminder_needless && next_plan_at(fallback_primary(g), page.hash) < due_at)
+    if (is_reminder_needless && next_plan_at(fallback_primary(g), page.hash) < page_at)
         return MONO_NEVER;
-    // The primary has been owed a page since an earlier outage, so the wait was over before the
-    // alert returned. The page then goes with the fallback's next flush.
-    if (m->mark.is_fallback_due && due_at <= group_mono_now(g))
-        return group_next_tick(g);
-    return flush_for_wait(g, due_at);
+    return page_at;
 }
 
 // Records in the primary's episodes that the alert has resolved. A primary group that waits for its

@@ -309,6 +309,11 @@ mono_ns escalation_due_at(const struct group *g, const struct labels *labels)
     if (page_at <= MAX(over_at, group_mono_now(g)))
         return over_at;
 
+    // The lead has the page of 10:10, and the alert returns after a short recovery. The group has
+    // just been notified, so a further page awaits its next regular flush.
+    if (wait_over_delay(g, page_at, over_at) > 0)
+        return group_first_flush_from(g, next_regular_tick(g), page_at);
+
     // Another alert escalates at 10:03, and this one pages the person on call at 10:10. With a
     // group_interval of 10m, the lead gets this alert at 10:13.
     const struct escalation *e = g->escalation;

@@ -103,12 +103,33 @@ bool levels_needs_flush_for_reminder(const struct group_entry *m, const struct w
     return has_flush_found_page_due(m->group, m->alert, w->alert);
 }
 
+// The lead's wait begins at 07:58, while a time interval mutes the person on call until 08:00. That
+// person's page does not await the regular flush. The next check of the running wait brings it
+// forward, so that the lead cannot overtake it (share_wait in loop/checks.c).
+static mono_ns delayed_page_at(const struct group_entry *m)
+{
+    mono_ns at = unmute_flush_at(m->group);
+    if (m->group->escalation) // only the page to the person on call is brought forward
+        return at;
+    if (!group_is_active(m->group)) // group_wait is never cut short
+        return at;
+    each_group_entry (level, entries_of(m->group, m->alert)) {
+        const struct group *g = level->group;
+        if (!g->escalation || g->escalation->since == MONO_NEVER) // it has no running wait
+            continue;
+        struct wait running = escalation_wait_of(g, m->alert->labels);
+        if (levels_is_page_delayed(m, &running))
+            at = MIN(at, g->schedule.due[TICK_WAITS]);
+    }
+    return at;
+}
+
 // Returns when the group of `m` is due to page its alert. A time in the past is returned as now.
 static mono_ns page_due_at(const struct group_entry *m, const struct wait *w)
 {
     mono_ns now = env_mono(group_env(m->group));
     if (levels_is_page_delayed(m, w))
-        return unmute_flush_at(m->group);
+        return delayed_page_at(m);
     // A flush has begun, and is about to find the page due. The group's next tick is already a
     // whole group_interval away, and would make the escalation that much too late.
     if (group_is_planning(m->group))

@@ -20,8 +20,9 @@ bool alert_can_be_inhibited(const struct group *g, const struct alert *a);
 dur_ns old_alert_wait_left(const struct group *g, time_ns arrived_at);
 dur_ns old_alert_delay(const struct group *g, const struct alert *a, time_ns arrived_at);
 dur_ns waits_check_interval(dur_ns wait); // the time between two periodic checks of such a wait
-// Returns the time until the flush for an alert whose wait has been over since `since`.
-dur_ns wait_over_delay(const struct group *g, time_ns since);
+// Returns how long the flush may be delayed for an alert that becomes due at `at`. Notifications
+// from before `over_at` belong to an earlier wait, and cause no delay.
+dur_ns wait_over_delay(const struct group *g, mono_ns at, mono_ns over_at);
 enum notify_evidence restored_evidence(const struct group *g, const struct alert *a, time_ns now);
 
 // ---- muting.c ----------------------------------------------------------------------------------

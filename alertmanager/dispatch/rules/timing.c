@@ -91,9 +91,10 @@ dur_ns waits_check_interval(dur_ns wait)
 // An escalation pages alert A at 10:15, and the wait of alert B in the same group ends at 10:16. As
 // on any route, B is then notified at the next regular flush. But if some destination has not been
 // notified of a firing alert that recently, the flush is due at once.
-dur_ns wait_over_delay(const struct group *g, time_ns since)
+dur_ns wait_over_delay(const struct group *g, mono_ns at, mono_ns over_at)
 {
-    time_ns recently = MAX(sub_saturated(env_now(group_env(g)), g->notify.group_interval), since);
+    mono_ns since = MAX(sub_saturated(at, g->notify.group_interval), over_at);
+    time_ns recently = add_saturated(since, env_epoch(group_env(g)));
     size_t notified = 0;
     const struct ledger_record *r;
     for (size_t i = 0; (r = group_next_record(g, &i)) != NULL;)

@@ -32,7 +32,7 @@ struct announced {           // what the card has said about one person since th
 
 struct watched { // one alert
     bool is_firing;
-    time_ns starts_at, acted_at;
+    time_ns starts_at, acted_at, looked_at;
     char ack_id[ACK_ID_BYTES_MAX]; // of the latest acknowledgement, until it is undone
     time_ns ack_ends_at;
     struct announced announced[PERSON_COUNT];
@@ -126,6 +126,13 @@ static void silence(struct shift *s, size_t alert)
                            alert, STR(time_text(s, starts_at)), STR(time_text(s, ends_at))));
 }
 
+static void forget_announcements(struct shift *s, size_t alert)
+{
+    struct watched *w = &s->alerts[alert];
+    w->acted_at = now_of(s);
+    memset(w->announced, 0, sizeof(w->announced));
+}
+
 static void act(struct shift *s, size_t alert)
 {
     struct watched *w = &s->alerts[alert];
@@ -138,8 +145,7 @@ static void act(struct shift *s, size_t alert)
         acknowledge(s, alert);
     else
         silence(s, alert);
-    w->acted_at = now_of(s);
-    memset(w->announced, 0, sizeof(w->announced));
+    forget_announcements(s, alert);
 }
 
 static void switch_chat(struct shift *s)
@@ -311,9 +317,24 @@ static void read_screens(struct shift *s, const json *survey, size_t alert, enum
         panic("the card of alert %zu, Why and amtool differ about %s", alert, person_name(p));
 }
 
+// A chat that works again gets its owed page by a retry, and not with the next flush. The waits
+// above it then begin earlier. No card can foresee that, so it counts like an action.
+static void note_chat_recovery(struct shift *s, size_t alert)
+{
+    struct watched *w = &s->alerts[alert];
+    for (enum person p = ON_CALL; p < MANAGER; p++) {
+        const struct phone *phone = &s->site.phones[p];
+        bool is_new = phone->chat_paged_at[alert] > w->looked_at;
+        if (is_new && phone->paged_at[alert] < w->starts_at) // the pager has yet to ring
+            forget_announcements(s, alert);
+    }
+    w->looked_at = now_of(s);
+}
+
 static void look(struct shift *s)
 {
     for (size_t alert = 0; alert < ALERT_COUNT; alert++) {
+        note_chat_recovery(s, alert);
         for (enum person p = LEAD; p < PERSON_COUNT; p++)
             check_announcement(s, alert, p);
     }
@@ -409,11 +430,23 @@ static struct site_plan draw_plan(uint64_t seed, struct rand *r)
     return p;
 }
 
+static void trace_plan(const struct site_plan *plan)
+{
+    static const char *const USES[] = {"unused", "mutes", "is active"};
+    for (enum person p = ON_CALL; seeds_log_level() && p < PERSON_COUNT; p++) {
+        const struct hourly_interval *interval = &plan->time_intervals[p];
+        fprintf(stderr, "%s waits %.0f s, is flushed every %.0f s; time interval: %s, %zu-%zu\n",
+                person_name(p), dur_to_seconds(plan->waits[p]), dur_to_seconds(plan->intervals[p]),
+                USES[interval->use], interval->from_minute, interval->to_minute);
+    }
+}
+
 static void run_seed(uint64_t seed, UNUSED void *ctx)
 {
     struct shift s = {0};
     rand_seed(&s.rand, seed);
     const struct site_plan plan = draw_plan(seed, &s.rand);
+    trace_plan(&plan);
     site_begin(&s.site, &plan);
     while (sim_now(s.site.world) < SHIFT) {
         for (size_t alert = 0; alert < ALERT_COUNT; alert++) {
