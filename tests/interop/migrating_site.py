@@ -10,6 +10,7 @@
 """
 
 import contextlib
+import itertools
 import json
 import math
 import os
@@ -85,6 +86,13 @@ class Site(contextlib.ExitStack):
 
     def messages(self, incident: str) -> list:
         return [message for message in self.sink.find() if message.body["groupLabels"].get("incident") == incident]
+
+    def describe(self, incident: str) -> str:
+        """For a failure: the incident's messages, and whether the machine has stalled, in which case alerts expire."""
+        ticks = [at for (name, _), at in list(self.began.items()) if name == "New"]
+        gap, ended_at = max((later - earlier, later) for earlier, later in itertools.pairwise(ticks))
+        messages = ", ".join(f"{message.status} at {message.at - self.steps_began:.0f} s" for message in self.messages(incident))
+        return f"({messages}; the longest tick took {gap:.1f} s, and ended at {ended_at - self.steps_began:.0f} s)"
 
     def wait(self, what: str, condition) -> None:
         wait_for(what, condition, seconds=30 * self.tick, every=0.2, alive=self.peers + self.vmalerts)

@@ -89,7 +89,8 @@ class Migration(unittest.TestCase):
         self.assertEqual([line for line in missing if '"incident":"new-' not in line], [])
         self.follow(steps[:-1], last, addresses)
         holds("no resolution when the last old post expires", lambda: not site.sink.find("resolved", "Lasting"),
-              (3 * INTERVAL + GROUP_INTERVAL) * site.tick)  # The verdict takes the rest of its lifetime.
+              (3 * INTERVAL + GROUP_INTERVAL) * site.tick,  # The verdict takes the rest of its lifetime.
+              seen=lambda: site.describe("lasting"))
 
     def test_one_without_a_volume(self):
         self.begin(peers=1)
@@ -121,8 +122,11 @@ class Migration(unittest.TestCase):
         self.assertEqual(self.site.verdict(), [])
 
     def test_there_and_back(self):
-        """With a start delay so long that a page is late if the delays of all peers overlap."""
-        self.begin(peers=3, delay=PAGE_DELAY_MAX * 5 // 2)
+        """With a start delay so long that a page is late if the delays of all peers overlap.
+
+        It runs for minutes, in which a stall of three intervals lets alerts expire. Its ticks are therefore longer.
+        """
+        self.begin(peers=3, delay=PAGE_DELAY_MAX * 5 // 2, tick=2)
         for _ in "there", "back":
             self.replace_alertmanagers()
             self.replace_vmalerts()
