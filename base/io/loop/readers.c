@@ -85,6 +85,15 @@ static void reading_unref(struct reading *r)
 
 // ---- the threads -------------------------------------------------------------------------------
 
+// The lock is released for a moment. A thread that wakes would otherwise block on it at once, which
+// doubles the thread switches for each file.
+static void wake(pthread_cond_t *condition)
+{
+    pthread_mutex_unlock(&all.lock);
+    pthread_cond_broadcast(condition);
+    pthread_mutex_lock(&all.lock);
+}
+
 static void run_read(struct reading *r)
 {
     uint64_t number = r->begun;
@@ -103,7 +112,6 @@ static void run_read(struct reading *r)
         r->result = result;
     }
     reading_unref(r);
-    pthread_cond_broadcast(&all.has_result);
 }
 
 // A thread ends after its read, unless it becomes the only idle one.
@@ -111,13 +119,13 @@ static void *run_reader(UNUSED void *argument)
 {
     pthread_setname_np(pthread_self(), "reader");
     pthread_mutex_lock(&all.lock);
-    for (;;) {
+    for (bool is_spare = false; !is_spare;) {
         while (list_is_empty(&all.queue))
             pthread_cond_wait(&all.has_work, &all.lock);
         run_read(list_item(list_take_first(&all.queue), struct reading, in_queue));
-        if (all.has_idle_thread)
-            break;
+        is_spare = all.has_idle_thread;
         all.has_idle_thread = true;
+        wake(&all.has_result);
     }
     pthread_mutex_unlock(&all.lock);
     return NULL;
@@ -151,10 +159,11 @@ static bool begin_read(struct reading *r)
     r->begun_at = now();
     if (!has_thread) { // at the limit of threads, a read that may block is better than none
         run_read(r);
+        wake(&all.has_result);
         return true;
     }
     list_append(&all.queue, &r->in_queue);
-    pthread_cond_signal(&all.has_work);
+    wake(&all.has_work);
     return true;
 }
 
