@@ -5,10 +5,12 @@
 #include "base/core/memory/alloc.h"
 #include "base/env/dns.h"
 #include "base/env/files.h"
+#include "base/env/slice.h"
 #include "base/model/httpconf.h"
 #include "base/text/web/url.h"
 
-#define URL_FILE_BYTES_MAX ((size_t)64 << 10)
+#define URL_FILE_BYTES_MAX  ((size_t)64 << 10)
+#define RECEIVERS_PER_SLICE 1024
 
 struct receiver_hosts {
     struct env *env;
@@ -17,9 +19,9 @@ struct receiver_hosts {
     // The state of the current round, which looks up one name at a time.
     struct arena mem;
     str names[RECEIVER_HOSTS_MAX];
-    size_t count, next;
+    size_t receivers_read, count, next;
     struct dns_query *query;
-    struct timer timer; // starts the next round
+    struct timer timer; // collects the names for the next round
 };
 
 static void add_name(struct receiver_hosts *h, str name)
@@ -77,26 +79,34 @@ static void on_addresses(void *owner, UNUSED const struct dns_record *records, U
 
 static void look_up_next(struct receiver_hosts *h)
 {
-    if (h->next < h->count)
+    if (h->next < h->count) {
         h->query = env_resolve(h->env, h->names[h->next++], DNS_HOST, 0, on_addresses, h);
-    else
-        env_timer_after(h->env, &h->timer, RECEIVER_HOSTS_INTERVAL);
+        return;
+    }
+    arena_done(&h->mem);
+    h->receivers_read = h->count = h->next = 0;
+    env_timer_after(h->env, &h->timer, RECEIVER_HOSTS_INTERVAL);
 }
 
-static void begin_round(void *owner)
+static void add_receiver(struct receiver_hosts *h, const struct config_receiver *r)
+{
+    for (enum receiver_kind_id kind = 0; r->is_routed && kind < RECEIVER_KIND_COUNT; kind++) {
+        struct integration_conf *const *confs = r->lists[kind].items;
+        for (size_t i = 0; i < r->lists[kind].count; i++)
+            add_integration(h, kind, confs[i]);
+    }
+}
+
+static void collect_names(void *owner)
 {
     struct receiver_hosts *h = owner;
-    arena_done(&h->mem);
-    h->count = h->next = 0;
-    for (size_t i = 0; i < h->config->receiver_count; i++) {
-        const struct config_receiver *r = &h->config->receivers[i];
-        for (enum receiver_kind_id kind = 0; r->is_routed && kind < RECEIVER_KIND_COUNT; kind++) {
-            struct integration_conf *const *confs = r->lists[kind].items;
-            for (size_t j = 0; j < r->lists[kind].count; j++)
-                add_integration(h, kind, confs[j]);
-        }
-    }
-    look_up_next(h);
+    struct slice slice = slice_begin(h->env, RECEIVERS_PER_SLICE);
+    while (h->receivers_read < h->config->receiver_count && slice_has_time(&slice))
+        add_receiver(h, &h->config->receivers[h->receivers_read++]);
+    if (h->receivers_read < h->config->receiver_count)
+        env_timer_after(h->env, &h->timer, 0);
+    else
+        look_up_next(h);
 }
 
 struct receiver_hosts *receiver_hosts_new(struct env *env, const struct config *config)
@@ -104,7 +114,7 @@ struct receiver_hosts *receiver_hosts_new(struct env *env, const struct config *
     struct receiver_hosts *h = mem_new(struct receiver_hosts);
     h->env = env;
     h->config = config;
-    timer_init(&h->timer, begin_round, h);
+    timer_init(&h->timer, collect_names, h);
     env_timer_after(env, &h->timer, 0);
     return h;
 }

@@ -392,21 +392,23 @@ static bool bind_value(struct yaml_binder *b, const struct yaml_node *node,
     return false;
 }
 
-// Finds a field by name, also in inline structs. *to is moved to the struct that contains the
-// field.
-static const struct yaml_field *find_field(const struct yaml_struct *type, str name, char **to)
+// Most names differ in their first letter, and then need not be measured.
+static bool has_name(const struct yaml_field *f, str name)
+{
+    return name.n > 0 && f->name[0] == name.p[0] && str_eq(str_c(f->name), name);
+}
+
+// Finds a field by name, also in inline structs. Adds the offset of the struct that contains the
+// field to *offset.
+static const struct yaml_field *find_field(const struct yaml_struct *type, str name, size_t *offset)
 {
     for (const struct yaml_field *f = type->fields; f->name; f++) {
-        if (!f->is_inline) {
-            if (str_eq(str_c(f->name), name))
-                return f;
-            continue;
-        }
-        char *inner = *to + f->offset;
-        const struct yaml_field *found = find_field(f->sub, name, &inner);
-        if (found) {
-            *to = inner;
-            return found;
+        if (!f->is_inline && has_name(f, name))
+            return f;
+        const struct yaml_field *inner = f->is_inline ? find_field(f->sub, name, offset) : NULL;
+        if (inner) {
+            *offset += f->offset;
+            return inner;
         }
     }
     return NULL;
@@ -414,12 +416,8 @@ static const struct yaml_field *find_field(const struct yaml_struct *type, str n
 
 const struct yaml_field *yaml_struct_field(const struct yaml_struct *type, str key)
 {
-    for (const struct yaml_field *f = type->fields; f->name; f++) {
-        const struct yaml_field *inner = f->is_inline ? yaml_struct_field(f->sub, key) : NULL;
-        if (inner || (!f->is_inline && str_eq(str_c(f->name), key)))
-            return inner ? inner : f;
-    }
-    return NULL;
+    size_t offset = 0;
+    return find_field(type, key, &offset);
 }
 
 static void bind_unknown(struct yaml_binder *b, const struct yaml_struct *type,
@@ -438,8 +436,9 @@ static void bind_member(struct yaml_binder *b, const struct yaml_struct *type,
     str name;
     if (!bind_str(b, m->key, &name))
         return;
-    char *owner = to;
-    const struct yaml_field *f = find_field(type, name, &owner);
+    size_t offset = 0;
+    const struct yaml_field *f = find_field(type, name, &offset);
+    char *owner = (char *)to + offset;
     if (!f) {
         bind_unknown(b, type, m->key, to);
         return;
