@@ -422,6 +422,21 @@ class AgainstPrometheus(EitherServer, Pages):
         move_clock(61)
         self.wait_total("no match", 1)
 
+    def test_no_match_does_not_return_after_the_rule_has_had_a_result(self) -> None:
+        """The page's clock stands still, so the question that it repeats every minute never comes."""
+        vmalert = self.start("newcomer", one_group([{"alert": "Newcomer", "expr": "newcomer > 90"}]))
+        self.addCleanup(vmalert.stop)
+        self.go("groups", vmalert)
+        self.wait_total("no match", 1)
+        self.page.evaluate("Date.now = ((now) => () => now)(Date.now())")
+        write_now(self.source, {"__name__": "newcomer"}, 95)
+        self.wait_total("firing", 1)
+        self.assertIn("0no match", self.texts(".total"))
+        write_now(self.source, {"__name__": "newcomer"}, 10)
+        self.wait_total("firing", 0)
+        self.assertNotIn("1no match", self.texts(".total"))
+        self.wait_total("no match", 0)
+
     def test_the_search_finds_summaries(self) -> None:
         self.alert("Joined", self.shapes)
         self.go("alerts?search=alpha+fills", self.shapes)

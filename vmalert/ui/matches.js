@@ -60,8 +60,20 @@ export class Matches {
         return found ? Date.now() - began : 0;
     }
 
+    /** Suppose that a rule matches nothing at 10:00:00, fires at 10:00:10 and resolves at 10:00:20. The response from 10:00:00
+     * must not apply again then. @param {Rule[]} rules */
+    forgetDisproved(rules) {
+        for (const key of rules.filter((r) => r.lastSamples > 0).map(keyOf)) {
+            if (this.states.get(key) === "nomatch") {
+                this.states.delete(key);
+                this.asked.delete(key);
+            }
+        }
+    }
+
     /** Never fails. @param {Rule[][]} groups @param {() => unknown} onLoaded */
     async refresh(groups, onLoaded) {
+        this.forgetDisproved(groups.flat());
         if (this.isLoading) {
             return;
         }

@@ -155,7 +155,7 @@ export class AlertPage {
         }
         this.graph?.setEpisode(match?.episode);
         this.graph?.refresh(`${alert?.state} ${rule?.id}`);
-        rule && !alert && this.matches.refresh([[rule]], redraw);
+        rule && (alert ? this.matches.forgetDisproved([rule]) : this.matches.refresh([[rule]], redraw));
     }
 
     view() {
