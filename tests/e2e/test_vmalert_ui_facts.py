@@ -437,6 +437,33 @@ class AgainstPrometheus(EitherServer, Pages):
         self.assertNotIn("1no match", self.texts(".total"))
         self.wait_total("no match", 0)
 
+    def test_a_recording_rule_says_that_remote_write_is_failing(self) -> None:
+        down = {"/a", "/b"}
+
+        class Handler(mock_http.Handler):
+            def do_POST(self) -> None:
+                self.read_body()
+                self.respond(503 if self.path.removesuffix("/api/v1/write") in down else 200, b"")
+
+        storage = mock_http.Server(Handler, ignores_errors=True)
+        self.addCleanup(storage.close)
+        flags = ["-notifier.blackhole", "-group.maxStartDelay=1s", "-remoteWrite.flushInterval=100ms",
+                 "-remoteWrite.retryMaxTime=1s", *(f"-remoteWrite.url={storage.url}{path}" for path in sorted(down))]
+        vmalert = self.world.vmalert("recorder", one_group([{"record": "copy", "expr": "steady"}]), self.source.address, [],
+                                     flags=flags).start()
+        self.addCleanup(vmalert.stop)
+        self.go_to_rule("copy", vmalert)
+        self.page.wait_text("The rule's new samples are not being stored", ".verdict")
+        self.assertEqual(self.texts(".verdict[data-kind=good]"), [])
+        self.check_looks("unstored")
+        self.go("groups?search=copy", vmalert)
+        self.page.wait_text("The rule's new samples are not being stored", ".rule")
+        self.go_to_rule("copy", vmalert)
+        down.remove("/a")
+        self.page.wait_text("1 of 2 remote write targets", ".verdict")
+        down.clear()
+        self.page.wait_gone("emote write")
+
     def test_the_search_finds_summaries(self) -> None:
         self.alert("Joined", self.shapes)
         self.go("alerts?search=alpha+fills", self.shapes)

@@ -6,7 +6,7 @@ import { findingLine } from "./findings.js";
 import { notifierProblems, ruleProblems } from "./health.js";
 import { annotationsText, labelsText, Listing } from "./listing.js";
 import { Matches, NO_MATCH_LIMIT, viewMatchError } from "./matches.js";
-import { datasourceNotes, hasHappened, marksOf, since, stateShape, took, viewError } from "./parts.js";
+import { datasourceNotes, hasHappened, marksOf, since, stateShape, took, viewError, writeFailureOf } from "./parts.js";
 import { chips, empty, joined } from "./pieces.js";
 import { counted, figure, span } from "./words.js";
 
@@ -25,7 +25,7 @@ const viewRule = (r) => h("div.row.rule", { key: r.id }, stateShape([r]),
         r.evaluationTime > 0 && took(r.evaluationTime)])),
     h("span.when.soft", null, since(r.lastEvaluation, " ago")),
     h("div.below", null, h("pre", null, r.query), r.lastError && viewError(r.lastError, r.lastErrorCause), datasourceNotes(r),
-        viewMatchError(r.matchError), r.findings.map(findingLine)));
+        r.remoteWrite && h("p.warning", null, "Remote write is failing. ", writeFailureOf(r)), viewMatchError(r.matchError), r.findings.map(findingLine)));
 
 /** @param {Group} g */
 function durationOf(g) {

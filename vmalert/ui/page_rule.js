@@ -6,7 +6,9 @@ import { RuleFindings } from "./findings.js";
 import { GraphPanel } from "./graph.js";
 import { notifierProblems } from "./health.js";
 import { Matches, NO_MATCH_CAUSES, viewMatchError } from "./matches.js";
-import { annotations, causeOf, datasourceNotes, groupOf, marksOf, stateOf, statesOf, timeOf, took, viewError, viewMoved } from "./parts.js";
+import {
+    annotations, causeOf, datasourceNotes, groupOf, marksOf, stateOf, statesOf, timeOf, took, viewError, viewMoved, writeFailureOf,
+} from "./parts.js";
 import { chips, empty, facts, panel, table, verdict } from "./pieces.js";
 import { figure, span } from "./words.js";
 
@@ -93,7 +95,7 @@ export class RulePage {
         const states = notable.length ? notable : this.findings.hasProblems ? ["findings"] : all;
         return h("div.stack", null, h("h1", null, r.name), viewMoved(this.match, this.groupId),
             states.map((state) => verdict(stateOf(state).kind, stateOf(state).meaning, state === "unhealthy" && causeOf(r),
-                state === "nomatch" && NO_MATCH_CAUSES)),
+                state === "nomatch" && NO_MATCH_CAUSES, state === "unstored" && writeFailureOf(r))),
             viewMatchError(this.matches.errorOf(r)), r.state === "firing" && notifierProblems(this.targets), this.graph?.view(),
             panel("Details", facts([
                 ["Expression", h("pre", null, r.query)],

@@ -14,6 +14,7 @@ const NEVER = "0001"; // the year of Go's zero time
 export const STATES = {
     firing: { kind: "critical", name: "firing", meaning: "Firing" },
     unhealthy: { kind: "warning", name: "unhealthy", meaning: "The last evaluation failed, or the next one is overdue" },
+    unstored: { kind: "warning", name: "not stored", meaning: "Remote write is failing" },
     pending: { kind: "info", name: "pending", meaning: "Pending until the condition has held for long enough" },
     nomatch: { kind: "other", name: "no match", meaning: "The expression matches no series at present" },
     incomplete: { kind: "warning", name: "with incomplete data", meaning: "The datasource may lack some of the data" },
@@ -28,7 +29,13 @@ export const STATES = {
 export const stateOf = (state) => STATES[state] ?? STATES.ok;
 
 /** What else is true of a rule, whatever its alerts do. @param {Rule} r */
-export const marksOf = (r) => [...(r.health === "ok" ? [] : ["unhealthy"]), ...(r.staleSince || r.partialSince ? ["incomplete"] : [])];
+export const marksOf = (r) => [...(r.health === "ok" ? [] : ["unhealthy"]), ...(r.staleSince || r.partialSince ? ["incomplete"] : []),
+    ...(r.remoteWrite ? ["unstored"] : [])];
+
+/** @param {Rule} r */
+export const writeFailureOf = ({ remoteWrite }) => remoteWrite && "The rule's new samples are not being stored" +
+    (remoteWrite.failing < remoteWrite.targets ? ` by ${remoteWrite.failing} of ${remoteWrite.targets} remote write targets` : "") +
+    ". vmalert retries them while its queue has room, and logs the cause.";
 
 /** @param {{ state: string, marks?: string[] }} thing */
 export const statesOf = ({ state, marks = [] }) => [...new Set([state, ...marks])];

@@ -204,6 +204,20 @@ static void put_changes(struct json_writer *w, const struct rule_conf *conf)
     json_array_end(w);
 }
 
+// Writes nothing while all targets work. Each target gets the samples of every recording rule.
+static void put_write_failure(struct json_writer *w, const struct write_targets *targets)
+{
+    size_t failing = 0;
+    for (size_t i = 0; i < targets->count; i++)
+        failing += remote_write_stats(targets->items[i].writer).is_failing;
+    if (failing == 0)
+        return;
+    json_member_object(w, "remoteWrite");
+    json_member_u64(w, "failing", failing);
+    json_member_u64(w, "targets", targets->count);
+    json_object_end(w);
+}
+
 void api_put_rule(struct api *a, const struct group *g, const struct any_rule *any, str state,
                   bool with_alerts, bool with_updates)
 {
@@ -238,6 +252,8 @@ void api_put_rule(struct api *a, const struct group *g, const struct any_rule *a
         api_put_time(a, "partialSince", r->partial_since);
     if (r->stale_since != TIME_UNSET)
         api_put_time(a, "staleSince", r->stale_since);
+    if (any->recording)
+        put_write_failure(w, &a->v->write);
     if (r->notes) {
         put_notes(w, "warnings", r->notes->items, r->notes->warning_count);
         put_notes(w, "infos", r->notes->items + r->notes->warning_count,

@@ -438,6 +438,12 @@ components:
         lastSeriesFetched: {type: integer, description: 'Series that the datasource read for it, if it reports them.'}
         staleSince: {type: string, format: date-time, description: Since when the datasource's freshness check has failed.}
         partialSince: {type: string, format: date-time, description: Since when the datasource's responses have been partial.}
+        remoteWrite:
+          type: object
+          description: Only a recording rule has it, and only while remote write is failing. Tocsin only.
+          properties:
+            failing: {type: integer, description: Remote write targets whose last request has failed.}
+            targets: {type: integer, description: All remote write targets.}
         warnings: {type: array, items: {type: string}, description: Warnings in the datasource's last response.}
         infos: {type: array, items: {type: string}, description: Notes in the datasource's last response.}
         alerts: {type: array, items: {$ref: '#/components/schemas/Alert'}}
