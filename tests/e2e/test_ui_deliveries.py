@@ -120,6 +120,34 @@ class Deliveries(PageTest):
         self.page.wait_text("Routed to", ".verdict")
         self.page.wait_text("the request hangs", ".verdict")
 
+    def open_without_the_peers_failures(self, am):
+        self.page.call("Network.enable")
+        self.page.call("Network.setBlockedURLs", {"urls": ["*pages/failures*"]})
+        self.page.go(f"http://{am.address}/#/alerts")
+        self.page.wait_text("team", ".card")
+
+    def test_a_card_comes_with_the_failures_of_its_own_peer(self):
+        self.sink.answers["/hook/refusing"] = 400
+        am = self.alertmanager("refused", self.config(team=["refusing"])).start()
+        am.post_alerts([alert("Refused")])
+        wait_for("the failure", lambda: "status code 400" in am.get("/api/v2/pages/failures").text)
+        self.open_without_the_peers_failures(am)
+        self.assertRegex(self.page.text(".card"), r"failing since .*status code 400")
+        self.assertNotIn("not notified", self.page.text(".card"))
+
+    def test_a_card_says_that_the_failures_of_other_peers_are_not_known_yet(self):
+        config, flags = self.config({"group_wait": "1h"}), ["--cluster.settle-timeout=1s"]
+        first = self.world.alertmanager("first", config, flags=flags).start()
+        self.addCleanup(first.stop)
+        second = self.world.alertmanager("second", config, [first], flags=flags).start()
+        self.addCleanup(second.stop)
+        wait_for("the cluster", lambda: first.is_settled(2))
+        first.post_alerts([alert("Unknown")])
+        self.open_without_the_peers_failures(first)
+        self.assertIn("asking the peers for failures", self.page.text(".card"))
+        self.page.call("Network.setBlockedURLs", {"urls": []})
+        self.page.wait_text("not notified yet", ".card")
+
     def test_a_silence_that_follows_another_counts(self):
         am = self.alertmanager("chain", self.config()).start()
         silence(am, "first", alertname="Chain")

@@ -250,6 +250,18 @@ static void put_link(struct json_writer *w, const struct alerts_view *s)
     json_object_end(w);
 }
 
+// A card would otherwise say "not notified yet" until the browser has asked for the failures. The
+// other peers are left to that second request, because one that is down would delay the list.
+static void put_own_failures(struct json_writer *w, struct am *am)
+{
+    size_t member_count = 0;
+    if (am->cluster)
+        cluster_members(am->cluster, &member_count);
+    json_member_flag(w, "hasOtherPeers", member_count > 1);
+    json_put_key(w, S("failures"));
+    pages_put_failures(w, am);
+}
+
 static void respond(struct web_request *r, struct alerts_view *s)
 {
     struct json_writer w = pages_response_begin(r);
@@ -271,6 +283,8 @@ static void respond(struct web_request *r, struct alerts_view *s)
     json_member_u64(&w, "total", s->cards.count);
     json_member_u64(&w, "from", s->from);
     put_cards(&w, s);
+    if (api_param_bool(&s->query.params, S("failures"), false))
+        put_own_failures(&w, s->am);
     pages_response_end(r, &w);
 }
 
