@@ -9,7 +9,7 @@ from datetime import datetime
 from urllib.parse import quote
 
 import browser
-from harness import alert, request, rfc3339, wait_for
+from harness import alert, request, rfc3339, under_load, wait_for
 from on_call import OnCall
 
 HOUR, DAY = 3600, 86400
@@ -270,6 +270,16 @@ class UiActions(OnCall):
         self.go("#/silences")
         self.page.click("Expire", ".card")
         self.expire(silence)
+        self.page.click("Confirm", "dialog")
+        self.page.wait_text("Not expired: 1 silence", ".notices")
+
+    def test_expire_reports_no_success_for_a_silence_that_has_run_out(self):
+        self.start()
+        self.go("#/silences")
+        self.page.wait_text("No active silences")
+        self.save_silence(endsAt=rfc3339(under_load(8)))
+        self.page.click("Expire", ".card")
+        wait_for("the silence's end", lambda: not self.silences())
         self.page.click("Confirm", "dialog")
         self.page.wait_text("Not expired: 1 silence", ".notices")
 

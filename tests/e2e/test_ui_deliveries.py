@@ -35,24 +35,32 @@ class Deliveries(PageTest):
     def answer(self, am, receiver):
         return am.get(f"/api/v2/why?receiver={receiver}").json()["alerts"][0]["destinations"][0]
 
-    def test_a_reminder_is_named_and_the_card_announces_the_second_escalation(self):
+    def after_an_expired_acknowledgement(self, name):
+        """Returns a server whose alert had escalated before it was acknowledged, and whose reminder has been sent."""
         def escalating_after(wait):
             return self.config({"continue": True}, {"receiver": "lead", "escalation": True, "group_wait": wait})
 
-        am = self.alertmanager("reminder", escalating_after("1s")).start()
-        down = alert("Down")
+        am = self.alertmanager(name, escalating_after("1s")).start()
+        down = alert(name)
         am.post_alerts([down])
-        self.sink.wait(1, name="Down", peer="lead")
+        self.sink.wait(1, name=name, peer="lead")
         self.world.write(am.name + ".yml", escalating_after("1h"))  # so that the second wait does not run out
         self.assertEqual(request("POST", am.address, "/-/reload").status, 200)
         acknowledgement = {"alerts": [down], "createdBy": "ana", "duration": "3s"}
         self.assertEqual(request("POST", am.address, "/api/v2/acknowledgements", acknowledgement).status, 200)
-        reminder = self.sink.wait(2, name="Down", peer="team")[1]
+        reminder = self.sink.wait(2, name=name, peer="team")[1]
         self.assertEqual(reminder.body["notification_reason"], "repeat interval elapsed")
+        return am
 
+    def test_the_card_announces_the_second_escalation(self):
+        am = self.after_an_expired_acknowledgement("Again")
         self.page.go(f"http://{am.address}/#/alerts")
         self.page.wait("/escalates in (1 h|\\d\\d min) to lead/.test(document.querySelector('.card')?.innerText)")
         self.page.check_barriers()
+
+    def test_a_reminder_is_named(self):
+        am = self.after_an_expired_acknowledgement("Down")
+        self.page.go(f"http://{am.address}/#/alerts")
         self.page.click("Why")
         self.page.wait_text("Notified (reminder)")
         self.page.go(f"http://{am.address}/#/history")

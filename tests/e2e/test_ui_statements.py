@@ -110,21 +110,43 @@ class OnePeer(PageTest):
         self.page.wait_text("alerts", ".verdict")
         self.assertIn("For all 30 alerts", self.page.text(".verdict"))
 
-    def test_why_and_the_copied_link_keep_the_filter_of_the_list(self):
+    def lists_of_one_silenced_host(self):
+        """Opens each list that shows only db-7 of a group of 24 hosts."""
         silence(self.am, "new disk", by="sam", host="db-7")
         self.am.post_alerts([alert("Disk", host=f"db-{i}") for i in range(1, 25)])
         for query in ("filter={host=db-7}", "search=db-7"):
+            self.page.go("about:blank")
             self.page.go(f"http://{self.am.address}/#/alerts?silenced=true&{query}")
             self.page.wait_text("1 alert in 1 group", ".bar")
+            yield
+
+    def test_the_copied_link_keeps_the_filter_of_the_list(self):
+        for _ in self.lists_of_one_silenced_host():
             self.page.evaluate("addEventListener('copy', (e) => { window.copied = e.clipboardData.getData('text/plain'); })")
             self.page.click("Copy link")
             self.assertIn("db-7", self.page.evaluate("copied"))
+
+    def test_why_keeps_the_filter_of_the_list(self):
+        for _ in self.lists_of_one_silenced_host():
             self.page.click("Why")
             self.page.wait_text("sam", ".verdict")
             self.assertEqual(self.page.text("h1"), "Disk → team")
             self.page.check_barriers()
             self.page.click("Show all")
             self.page.wait_text("24 alerts", ".verdict")
+
+    def test_why_of_a_silenced_alert_does_not_answer_for_its_failing_group(self):
+        self.sink.answers["/hook/pager"] = 503
+        am = self.world.alertmanager("pager", am_config(self.sink.url("pager"), group_wait="0s"), cluster=False).start()
+        self.addCleanup(am.stop)
+        self.addCleanup(self.sink.answers.pop, "/hook/pager")  # before the server stops, which would retry
+        silence(am, "new disk", by="sam", host="db-7")
+        am.post_alerts([alert("DiskFull", host=f"db-{i}") for i in range(1, 25)])
+        wait_for("the failure", lambda: "status code 503" in am.get("/api/v2/pages/failures").text)
+        self.page.go(f"http://{am.address}/#/alerts?silenced=true&filter={{host=db-7}}")
+        self.page.click("Why")
+        self.page.wait_text("What comes next")
+        self.assertIn("Silenced by sam", self.page.text(".verdict"))
 
     def test_why_keeps_the_severity_and_the_states_of_the_list(self):
         silence(self.am, "new fan", by="sam", alertname="Fan", host="a")
@@ -179,13 +201,19 @@ class OnePeer(PageTest):
         self.assertIn("1 alert in 1 group", self.page.text(".bar"))
         self.page.wait_text("host=bare")
 
-    def test_routes_states_the_groups_and_repeats_of_the_dispatcher(self):
-        am = self.world.alertmanager("timers", am_config(self.sink.url("timers"), group_interval="30s", repeat_interval="40s"),
-                                     cluster=False).start()
+    def open_routes(self, name, **timers):
+        am = self.world.alertmanager(name, am_config(self.sink.url(name), **timers), cluster=False).start()
         self.addCleanup(am.stop)
         self.page.go(f"http://{am.address}/#/routes?filter=%7Bteam%3D%22db%22%7D")
-        self.page.wait_text("There is one group for each alertname.")
+        self.page.wait_text("Routed to")
+
+    def test_routes_states_the_repeats_of_the_dispatcher(self):
+        self.open_routes("timers", group_interval="30s", repeat_interval="40s")
         self.page.wait_text("every 1 min, unless acknowledged")
+
+    def test_routes_states_the_groups_of_the_dispatcher(self):
+        self.open_routes("grouping")
+        self.page.wait_text("There is one group for each alertname.")
         self.page.click("Latest notifications")
         self.page.wait("location.hash.startsWith('#/history') && location.hash.includes('receiver=')")
 

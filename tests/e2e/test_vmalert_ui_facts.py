@@ -51,6 +51,12 @@ SHAPES = [{"alert": "Spike", "expr": "spike > 100"}, {"alert": "Swing", "expr": 
           {"alert": "OverQuota", "expr": "used > quota"},
           {"alert": "Joined", "expr": "(used > 90) * on (instance) group_left (nodename) info",
            "annotations": {"summary": "The disk of {{ $labels.nodename }} fills up"}}]
+# Keeps the page's last graph in `lastGraph`, for the times at the ends of its axis.
+KEEP_GRAPH = """window.fetch = ((real) => async (url, options) => {
+    const response = await real(url, options);
+    if (String(url).includes("/graph?")) { window.lastGraph = await response.clone().json(); }
+    return response;
+})(window.fetch)"""
 
 
 def one_group(rules: list[dict], interval: str = "1s") -> str:
@@ -165,6 +171,8 @@ class EitherServer:
         vmalert = self.world.vmalert("large", json.dumps({"groups": [{"name": "g", "interval": "1h", "rules": ratios}]}),
                                      proxy.address, [], flags=["-notifier.blackhole", "-group.maxStartDelay=1s"]).start()
         self.addCleanup(vmalert.stop)
+        self.go("groups?state=nomatch", vmalert)
+        self.page.wait_text("Ratio99")
         wide, misspelt = self.rule("Ratio7", vmalert), self.rule("Ratio99", vmalert)
         found = vmalert.get(f"/api/v1/matches?group_id={wide['group_id']}").json()
         self.assertEqual((found["unmatched"], list(found["errors"])), ([misspelt["id"]], [wide["id"]]))
@@ -209,11 +217,14 @@ class EitherServer:
         self.assertEqual(len(self.periods("firing")), 1)
 
     def test_a_period_begins_with_its_first_sample(self):
-        rule = self.rule("Past")
-        graph = self.vmalert.get(f"/api/v1/graph?group_id={rule['group_id']}&rule_id={rule['id']}").json()
-        period, = graph["periods"]
-        self.assertGreaterEqual(period["from"], NOW - 40 * MINUTE)
-        self.assertLessEqual(period["from"], NOW - 40 * MINUTE + graph["step"])
+        self.page.call("Page.addScriptToEvaluateOnNewDocument", {"source": KEEP_GRAPH})
+        self.go_to_rule("Past")
+        begin, step, pixel = self.page.evaluate("""((grid, d, { start, now, step }) => {
+            const pixel = (now - start) / grid.width;
+            return [start + (/M([0-9.]+)/.exec(d)[1] - grid.x) * pixel, step, pixel];
+        })(document.querySelector('.grid').getBBox(), document.querySelector('.period.firing').getAttribute('d'), lastGraph)""")
+        self.assertGreaterEqual(begin - (NOW - 40 * MINUTE), -pixel)
+        self.assertLessEqual(begin - (NOW - 40 * MINUTE), step + pixel)
 
     def test_a_peak_of_30_seconds_shows_at_every_range(self) -> None:
         self.go_to_rule("Spike", self.shapes)
@@ -418,7 +429,8 @@ class AgainstPrometheus(EitherServer, Pages):
         wait_for("the question", is_asked.is_set)
         move_clock(80)
         is_back.set()
-        self.page.wait_text("It is not known whether this rule matches any series")
+        with self.subTest("the failure is shown"):
+            self.page.wait_text("It is not known whether this rule matches any series")
         move_clock(61)
         self.wait_total("no match", 1)
 
