@@ -167,8 +167,11 @@ bool delivery_has_request(const struct ledger_record *r)
 mono_ns delivery_retry_at(const struct ledger_record *r)
 {
     const struct delivery *d = r->sender;
-    bool will_retry = d && d->state == AWAIT_RETRY && d->retries.next_at < d->opt.deadline;
-    return will_retry ? d->retries.next_at : MONO_NEVER;
+    if (!d)
+        return MONO_NEVER;
+    if (d->state != AWAIT_RETRY) // an attempt is queued or under way, and may end at any moment
+        return TIME_MIN;
+    return MIN(d->retries.next_at, d->opt.deadline);
 }
 
 bool delivery_may_overtake(const struct ledger_record *r, const struct ledger_episode *e)

@@ -73,7 +73,8 @@ void delivery_record_changed(struct ledger_record *r);
 void delivery_peers_changed(struct pipeline *p);
 
 bool delivery_has_request(const struct ledger_record *r); // under way, or not logged yet
-mono_ns delivery_retry_at(const struct ledger_record *r); // MONO_NEVER unless a retry is scheduled
+// Returns when the record's delivery may next try again or end, or MONO_NEVER if it has none.
+mono_ns delivery_retry_at(const struct ledger_record *r);
 
 // A request that has lasted for DELIVERY_HANGS_AFTER. It is no receiver failure yet
 // (receiver_failures.h), since those raise an alert and change what the peers send.

@@ -164,10 +164,14 @@ mono_ns fallback_page_at(const struct group *g, const struct labels *labels)
     bool was_wait_over = m->mark.is_fallback_due && due_at <= group_mono_now(g);
     mono_ns page_at = was_wait_over ? group_next_tick(g) : flush_for_wait(g, due_at);
 
+    if (page.owes_firing)
+        return page_at;
+
     // A reminder fails at 10:00, and the alert is acknowledged again at 10:01. The primary's next
-    // retry or flush drops the reminder. If that comes before 10:05, nothing falls back.
-    bool is_reminder_needless = !page.owes_firing && acks_covering(opt->acks, m->alert, now);
-    if (is_reminder_needless && next_plan_at(fallback_primary(g), page.hash) < page_at)
+    // retry or flush drops the reminder. If that comes before 10:05, nothing falls back. The same
+    // goes for a reminder that is left over from before a time interval.
+    bool may_be_dropped = was_wait_over || acks_covering(opt->acks, m->alert, now);
+    if (may_be_dropped && next_plan_at(fallback_primary(g), page.hash) < page_at)
         return MONO_NEVER;
     return page_at;
 }
