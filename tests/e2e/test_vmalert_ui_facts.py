@@ -147,7 +147,7 @@ class EitherServer:
         self.page.wait_text("such as one side of")
         self.check_looks("nomatch")
         self.go_to_rule("Misspelt")
-        self.page.wait_text("The expression matches no series")
+        self.page.wait_text("the expression needs matches no series")
         self.assertIn("normal for a series that exists only at times", self.page.text(".verdict"))
         self.assertEqual(self.texts(".verdict[data-kind=good]"), [])
         self.go_to_rule("Quiet")
@@ -234,7 +234,7 @@ class EitherServer:
         self.go_to_rule("Swing", self.shapes)
         self.assertEqual(self.texts("text.threshold"), ["> 100", "< 5"])
         self.assertLessEqual({"-400", "600"}, set(self.plot_peaks("24h")))
-        self.page.wait_text("the most extreme value of the 4 min before it")
+        self.page.wait_text("the highest or lowest value of the 4 min before it")
         self.check_looks("peaks")
 
     def test_the_link_of_a_resolved_alert_opens_on_its_episode(self) -> None:
@@ -362,7 +362,7 @@ class AgainstPrometheus(EitherServer, Pages):
             self.page.wait_text("now has staedy > 90")
             self.check_looks("edited-rule")
             self.page.click("Firing in g")
-            self.page.wait_text("The expression matches no series")
+            self.page.wait_text("the expression needs matches no series")
         wait_for("the alert's end", lambda: not self.rule("Firing", vmalert).get("alerts"))
         self.go_to_alert(alert, vmalert)
         self.page.wait_text("Its rule now matches no series")
