@@ -243,6 +243,9 @@ bool cmd_history_summary(struct amtool *t, struct err *err)
         output_summary_notes(&t->notes, call.value, zone);
     } else {
         output_summary(&t->out, output_of(t), call.value, zone);
+        if (json_bool(member(call.value, "hasMoreNames")))
+            buf_printf(&t->notes, "Each list has only its first %llu names. --csv prints all.\n",
+                       (unsigned long long)t->history.top);
     }
     warn_of_summary(t, q.from, call.value);
     return true;

@@ -112,6 +112,7 @@ void history_report_put_json(struct json_writer *w, const struct history_summary
     json_array_end(w);
     put_table(w, "alerts", s, &s->alert_names, top);
     put_table(w, "receivers", s, &s->receivers, top);
+    json_member_bool(w, "hasMoreNames", MAX(s->alert_names.count, s->receivers.count) > top);
     json_member_array(w, "heartbeats");
     map_each (const struct history_name, name, &s->heartbeats) {
         json_object_begin(w);

@@ -870,6 +870,7 @@ components:
         alerts: {type: array, items: {$ref: '#/components/schemas/HistoryCounts'}, description: The noisiest alert names.}
         receivers: {type: array, items: {$ref: '#/components/schemas/HistoryCounts'}, description: The noisiest receivers.}
         heartbeats: {type: array, items: {$ref: '#/components/schemas/HistoryHeartbeat'}, description: What the other counts leave out.}
+        hasMoreNames: {type: boolean, description: A list has more names than `top`.}
         truncated: {type: boolean, description: The range has too many names or pages to count exactly.}
         oldestEventAt: {type: string, format: date-time, description: The history has no event before this time.}
         csv: {type: string, description: The table that the parameter csv names.}
