@@ -4,6 +4,8 @@
 #include "alertmanager/api/pages/forecast.h"
 #include "alertmanager/config/overlay_silence.h"
 
+#define UNDER_WAY_DETAIL "A notification is due, and not accepted yet"
+
 struct facts { // about an alert on a route
     struct am *am;
     struct arena *mem;
@@ -25,6 +27,12 @@ static void say(struct alert_answer *answer, enum answer_state state, const char
     answer->state = state;
     answer->predicate = predicate;
     answer->detail = detail;
+}
+
+static void say_failing(struct alert_answer *answer, const struct peer_failure *failure)
+{
+    say(answer, ANSWER_FAILING, "has been failing", failure->error);
+    answer->since = failure->since;
 }
 
 // Returns false if the alert is not suppressed. Of several silences, it names the last to end.
@@ -123,13 +131,12 @@ static void explain(const struct facts *f, struct alert_answer *answer)
             arena_printf(f->mem, "Notifications in the queue: %zu", queued));
         answer->since = f->failure ? f->failure->since : 0;
     } else if (f->failure) {
-        say(answer, ANSWER_FAILING, "has been failing", f->failure->error);
-        answer->since = f->failure->since;
+        say_failing(answer, f->failure);
     } else if (!f->is_owed) {
         say(answer, ANSWER_SENT, f->am->shadow ? "would have been notified" : "was notified",
             answer->detail);
     } else if (f->is_under_way) {
-        say(answer, ANSWER_WAITING, "is waiting", S("A notification is due, and not accepted yet"));
+        say(answer, ANSWER_WAITING, "is waiting", S(UNDER_WAY_DETAIL));
     } else {
         dur_ns left = f->live ? group_next_tick(f->live) - env_mono(f->am->env) : 0;
         say(answer, ANSWER_WAITING, "is waiting",
@@ -194,4 +201,28 @@ void alert_answers_add(struct alert_answers *all, struct am *am, const struct al
         explain(&f, &answer);
         vec_push_in(all, mem, answer);
     }
+}
+
+void alert_answers_add_rerouted(struct alert_answers *all, struct am *am, const struct alert *a,
+                                const struct group *g, const struct peer_failures *failures,
+                                struct arena *mem)
+{
+    const struct integration *in = group_notify(g)->integrations[0];
+    for (size_t i = 0; i < all->count; i++) {
+        if (all->items[i].integration == in && all->items[i].state <= ANSWER_WAITING)
+            return;
+    }
+    struct api_alert_status status;
+    api_alert_status(am, a, env_now(am->env), &status);
+    if (status.silenced_by.count > 0 || status.inhibited_by)
+        return;
+
+    struct alert_answer answer = {.route = group_route(g), .integration = in, .is_rerouted = true};
+    const struct peer_failure *failure =
+        peer_failures_find(failures, group_notify(g)->group_key, in);
+    if (failure)
+        say_failing(&answer, failure);
+    else
+        say(&answer, ANSWER_WAITING, "is waiting", S(UNDER_WAY_DETAIL));
+    vec_push_in(all, mem, answer);
 }

@@ -20,6 +20,7 @@ enum answer_state { // the worst first
 struct alert_answer {
     const struct route *route;
     const struct integration *integration; // NULL: the receiver has none
+    bool is_rerouted;                      // an edit has routed the alert away from the integration
     enum answer_state state;
     const char *predicate; // completes a sentence whose subject is the receiver
     str detail, silence_id;
@@ -41,3 +42,8 @@ struct alert_answers {
 void alert_answers_add(struct alert_answers *all, struct am *am, const struct alert *a,
                        const struct route *route, const struct peer_failures *failures,
                        struct arena *mem);
+// Appends the answer for a group of dispatcher_visit_rerouted_pages, unless `all` has an answer
+// about that page, or the alert is silenced or inhibited.
+void alert_answers_add_rerouted(struct alert_answers *all, struct am *am, const struct alert *a,
+                                const struct group *g, const struct peer_failures *failures,
+                                struct arena *mem);

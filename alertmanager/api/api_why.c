@@ -112,6 +112,21 @@ static bool is_listed(const struct why_call *c, const struct alert *a, const str
     return api_query_visibility(&c->query, &status, muting_is_on(route, am->env, now)) == API_SHOWN;
 }
 
+struct rerouted_search {
+    struct why_call *call;
+    const struct alert *alert;
+    struct alert_answers *answers;
+};
+
+static void add_rerouted(void *owner, const struct group *g)
+{
+    const struct rerouted_search *s = owner;
+    struct why_call *c = s->call;
+    const struct config *config = c->r->am->runtime->config;
+    if (api_query_has_receiver(&c->query, config_find_receiver(config, group_notify(g)->receiver)))
+        alert_answers_add_rerouted(s->answers, c->r->am, s->alert, g, &c->failures, &c->scratch);
+}
+
 // Returns the alert's answers in their order. They are valid until the next call.
 static struct alert_answers answers_of(struct why_call *c, const struct alert *a)
 {
@@ -134,6 +149,9 @@ static struct alert_answers answers_of(struct why_call *c, const struct alert *a
             !has_unmuted_same_key_route(route, &routes, am->env))
             alert_answers_add(&all, am, a, route, &c->failures, &c->scratch);
     }
+    if (is_selected)
+        dispatcher_visit_rerouted_pages(am->runtime->dispatcher, a->labels, add_rerouted,
+                                        &(struct rerouted_search){c, a, &all});
     for (unsigned place = 0; sorted.count < all.count; place++) {
         for (size_t i = 0; i < all.count; i++) {
             if (place_in_alert(&all.items[i]) == place)
@@ -206,6 +224,10 @@ static void allow_for_muting(struct why_call *c, const struct alert *a,
         time_ns end = forecast_unsuppressed(c->r->am, a, answer->route, answer->until);
         if (end != answer->until && answer->state != ANSWER_SUPPRESSED)
             answer->detail = S("A silence or a time interval will delay the notification");
+        else if (end != answer->until && answer->silence_id.n && !answer->is_muted)
+            answer->detail =
+                arena_printf(&c->scratch, "%.*s. A further silence or a time interval follows",
+                             STR(answer->detail));
         answer->until = end;
     }
 }
@@ -214,10 +236,11 @@ static void put_answer(struct json_writer *w, const struct alert_answer *a, stru
 {
     static const char *const STATES[] = {"failing",    "waiting", "scheduled",
                                          "suppressed", "sent",    "unneeded"};
-    const char *role = a->route->primary         ? " (fallback)"
+    const char *role = a->is_rerouted            ? " (former route)"
+                       : a->route->primary       ? " (fallback)"
                        : a->route->is_escalation ? " (escalation)"
                                                  : "";
-    str receiver = a->route->receiver->name;
+    str receiver = a->integration ? a->integration->receiver : a->route->receiver->name;
     json_object_begin(w);
     json_member_str(w, "route", a->route->id);
     json_member_str(w, "receiver", receiver);

@@ -175,6 +175,13 @@ bool outage_is_sent(struct acks *acks, const struct alert *a, const struct ledge
 // no wait runs for it.
 time_ns group_due_at(const struct group *g, const struct labels *labels);
 
+// A page fails at 10:00, and an edit routes the alert to another receiver at 10:01. The first
+// receiver is still owed that page. This visits a group for each such destination. The group has
+// one integration, and its route supplies only the timers.
+typedef void rerouted_group_fn(void *owner, const struct group *g);
+void dispatcher_visit_rerouted_pages(const struct dispatcher *d, const struct labels *labels,
+                                     rerouted_group_fn *visit, void *owner);
+
 // An alert of a group. group_alert_at returns them in the order of a notification.
 struct group_alert {
     struct alert *alert;

@@ -129,12 +129,19 @@ static void put_integrations(struct json_writer *w, const struct receiver_failur
     json_array_end(w);
 }
 
-// Returns the latest outcome if it is a failure, or else NULL. Waiting does not count as an
-// outcome.
+// A fallback that waits again, or an escalation, has given up its failed notification. Any other
+// wait only delays the next attempt.
+static bool is_outcome(enum decision_kind kind)
+{
+    return kind < DECISION_WAITS_FOR_CLUSTER || kind == DECISION_WAITS_TO_ESCALATE ||
+           kind == DECISION_WAITS_TO_FALL_BACK;
+}
+
+// Returns the latest outcome if it is a failure, or else NULL.
 static const struct decision *current_failure(const struct decided *d)
 {
     uint32_t count = d->count;
-    while (count > 0 && d->items[count - 1].kind >= DECISION_WAITS_FOR_CLUSTER)
+    while (count > 0 && !is_outcome(d->items[count - 1].kind))
         count--;
     return count > 0 && d->items[count - 1].kind == DECISION_FAILED ? &d->items[count - 1] : NULL;
 }

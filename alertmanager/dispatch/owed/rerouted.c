@@ -38,6 +38,29 @@ static void remove_alert(struct rerouted_incident *o, struct labels *labels)
     labels_unref(labels);
 }
 
+struct page_visit {
+    uint64_t hash;
+    rerouted_group_fn *visit;
+    void *owner;
+};
+
+// Returns false, so that map_find goes on to every incident of the alert.
+static bool visit_if_page_is_owed(const void *incident, const void *visit)
+{
+    const struct rerouted_incident *o = incident;
+    const struct page_visit *v = visit;
+    if (o->integration && episode_owes_firing(ledger_episode(o->record, v->hash)))
+        v->visit(v->owner, o->group);
+    return false;
+}
+
+void dispatcher_visit_rerouted_pages(const struct dispatcher *d, const struct labels *labels,
+                                     rerouted_group_fn *visit, void *owner)
+{
+    map_find(&d->rerouted.by_alert, labels_hash(labels), visit_if_page_is_owed,
+             &(struct page_visit){labels_xxh64(labels), visit, owner});
+}
+
 struct sent_search {
     const struct ledger_record *record;
     const struct ledger_episode *episode;
