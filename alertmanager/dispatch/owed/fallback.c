@@ -145,6 +145,15 @@ static mono_ns flush_for_wait(const struct group *g, mono_ns due_at)
     return due_at;
 }
 
+static bool has_cause_for_reminder(const struct group *g, const struct alert *a, uint64_t hash)
+{
+    const struct dispatcher *d = g->dispatcher;
+    const struct notify_alert shown = {
+        .labels = a->labels, .hash = hash, .starts_at = a->starts_at};
+    const struct ack *ack = acks_find(d->opt.acks, a->labels);
+    return escalation_reminder_at(d, ack, &shown, env_now(d->opt.env)) != 0;
+}
+
 // The API and the web UI show this time. No notification depends on it.
 mono_ns fallback_page_at(const struct group *g, const struct labels *labels)
 {
@@ -163,15 +172,17 @@ mono_ns fallback_page_at(const struct group *g, const struct labels *labels)
     // alert returned. The page then goes with the fallback's next flush.
     bool was_wait_over = m->mark.is_fallback_due && due_at <= group_mono_now(g);
     mono_ns page_at = was_wait_over ? group_next_tick(g) : flush_for_wait(g, due_at);
-
     if (page.owes_firing)
         return page_at;
 
     // A reminder fails at 10:00, and the alert is acknowledged again at 10:01. The primary's next
-    // retry or flush drops the reminder. If that comes before 10:05, nothing falls back. The same
-    // goes for a reminder that is left over from before a time interval.
-    bool may_be_dropped = was_wait_over || acks_covering(opt->acks, m->alert, now);
-    if (may_be_dropped && next_plan_at(fallback_primary(g), page.hash) < page_at)
+    // retry or flush drops the reminder. If that comes before 10:05, nothing falls back.
+    if (next_plan_at(fallback_primary(g), page.hash) >= page_at)
+        return page_at;
+    if (acks_covering(opt->acks, m->alert, now))
+        return MONO_NEVER;
+    // A time interval has kept the failed reminder for long, and its cause may be gone meanwhile.
+    if (was_wait_over && !has_cause_for_reminder(g, m->alert, page.hash))
         return MONO_NEVER;
     return page_at;
 }
