@@ -17,14 +17,16 @@ static struct rule_episode resolved_episode(const struct rule_alert *a)
                                  has_resolved ? RULE_EPISODE_RESOLVED : RULE_EPISODE_DROPPED,
                                  MIN(a->life.active_at, a->life.start),
                                  a->life.start,
-                                 has_resolved ? a->life.resolved_at : a->life.start};
+                                 has_resolved ? a->life.resolved_at : a->life.start,
+                                 a->life.is_restored};
 }
 
 static struct rule_episode active_episode(const struct rule_alert *a)
 {
     time_ns start = rule_alert_is_firing(a) ? a->life.start : TIME_UNSET;
     return (struct rule_episode){
-        a->id, a->labels, a->covered, RULE_EPISODE_ACTIVE, a->life.active_at, start, TIME_UNSET};
+        a->id, a->labels,  a->covered,         RULE_EPISODE_ACTIVE, a->life.active_at,
+        start, TIME_UNSET, a->life.is_restored};
 }
 
 struct rule_episode rule_episode_of(const struct rule_alert *a)

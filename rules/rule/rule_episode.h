@@ -25,6 +25,7 @@ struct rule_episode {
     // Queried times. `start` is TIME_UNSET while the alert is pending, and `ended_at` while it is
     // active. For an alert that has not resolved, `ended_at` is when it was last known to fire.
     time_ns active_at, start, ended_at;
+    bool is_restored; // it may have fired before `start`, in another process
 };
 
 struct kept_episodes { // a ring; each entry holds references to its labels

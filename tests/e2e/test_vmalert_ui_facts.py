@@ -449,6 +449,20 @@ class AgainstPrometheus(EitherServer, Pages):
         self.assertNotIn("1no match", self.texts(".total"))
         self.wait_total("no match", 0)
 
+    def test_a_restored_alert_is_not_said_to_have_fired_at_the_restart(self) -> None:
+        write_now(self.source, {"__name__": "lasting"}, 95)
+        flags = ["-notifier.blackhole", "-group.maxStartDelay=1s", f"-storageDataPath={self.world.folder}/lasting"]
+        vmalert = self.world.vmalert("lasting", one_group([{"alert": "Lasting", "expr": "lasting > 90"}]), self.source.address,
+                                     [], flags=flags).start()
+        self.addCleanup(vmalert.stop)
+        self.alert("Lasting", vmalert)
+        vmalert.stop()
+        alert = self.alert("Lasting", vmalert.start())
+        write_now(self.source, {"__name__": "lasting"}, 10)
+        wait_for("the resolution", lambda: not self.rule("Lasting", vmalert).get("alerts"))
+        self.go_to_alert(alert, vmalert)
+        self.assertRegex(self.page.text(".verdict"), r"Active since [-0-9: ]+, resolved at")
+
     def test_a_recording_rule_says_that_remote_write_is_failing(self) -> None:
         down = {"/a", "/b"}
 

@@ -114,9 +114,10 @@ function viewEnded(rule, episode, matches, graph) {
     const problems = ruleProblems([rule]), count = rule.alerts?.length ?? 0;
     const hasData = !graph || graph.aftermath?.missing === "";
     const isWell = episode.end === "resolved" && hasData && problems.length === 0 && !["nomatch", "unknown"].includes(state);
+    const beginning = episode.restored ? ["Active since ", timeOf(episode.activeAt)] : ["Fired at ", timeOf(episode.firedAt)];
     return [h("div.title", null, h("h1", null, rule.name), h("p.actions", null, h("a", { href: api.ruleLink(rule) }, "Rule"),
         h("a", { href: api.groupLink(rule.group_id) }, "Rules of " + rule.group_name), h("a", { href: api.link("alerts") }, "Active alerts"))),
-    verdict(isWell ? "good" : "other", title, ["Fired at ", timeOf(episode.firedAt), `, ${ending} `, timeOf(episode.endedAt), "."], consequence,
+    verdict(isWell ? "good" : "other", title, [beginning, `, ${ending} `, timeOf(episode.endedAt), "."], consequence,
         "If it fires again with the same labels, this link will show it.",
         count > 0 && `Its rule has ${counted(count, "other active alert")}.`),
     episode.end === "resolved" && state !== "nomatch" && viewMissingData(graph?.aftermath),

@@ -342,6 +342,8 @@ static void put_episode(struct api *a, const struct rule_episode *e)
     api_put_time(a, "activeAt", e->active_at);
     api_put_time(a, "firedAt", e->start);
     api_put_time(a, "endedAt", e->ended_at);
+    if (e->is_restored)
+        json_member_bool(&a->w, "restored", true);
     json_object_end(&a->w);
 }
 

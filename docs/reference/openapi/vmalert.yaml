@@ -558,6 +558,7 @@ components:
         activeAt: {type: string, format: date-time}
         firedAt: {type: string, format: date-time}
         endedAt: {type: string, format: date-time, description: 'When it resolved, or else when it was last known to fire.'}
+        restored: {type: boolean, description: 'The alert was restored after a restart, and may have fired before `firedAt`.'}
     Graph:
       type: object
       description: The recent values of a rule or alert. Times are Unix seconds, and durations are seconds.
