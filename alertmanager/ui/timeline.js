@@ -30,6 +30,8 @@ const between = (from, to) => span(moment(to) - moment(from));
 /** @param {HistoryEvent} e */
 const until = (e) => e.endsAt && (moment(e.endsAt) === NO_END ? "no end" : ["until ", time.at(moment(e.endsAt))]);
 /** @param {HistoryEvent} e */
+const laterStart = (e) => e.startsAt && moment(e.startsAt) > moment(e.time) && ["from ", time.at(moment(e.startsAt))];
+/** @param {HistoryEvent} e */
 const by = (e) => author(e) && "by " + author(e);
 
 /** @param {import("./pieces.js").Labels} labels */
@@ -69,16 +71,16 @@ const WORDINGS = {
     delivered: (e) => ({ mark: "good", title: (e.outcome === "not sent" ? "Would be sent to " : "Delivered to ") + e.receiver,
         details: [...notificationDetails(e), (e.attempts ?? 1) > 1 && `${e.attempts} attempts in its last flush`] }),
     failed: (e) => ({ mark: e.deliveredAt ? "warning" : "critical",
-        title: (e.deliveredAt ? "Delayed to " : "Not delivered to ") + e.receiver,
+        title: (e.deliveredAt ? "Delayed to " : e.outcome === "no response" ? "No response from " : "Not delivered to ") + e.receiver,
         details: notificationDetails(e),
         note: [h("span.error", null, e.error), " · ", e.deliveredAt ? `delivered ${between(e.time, e.deliveredAt)} later` : joined([
-            e.outcome === "permanent" && "permanent failure", e.outcome === "no response" && "no response, so it may have arrived",
+            e.outcome === "permanent" && "permanent failure", e.outcome === "no response" && "it may have arrived",
             ["last attempt ", time.at(moment(e.lastAttemptAt ?? e.time))], "no later delivery is recorded"])] }),
     acknowledgement: (e) => ({ mark: "acknowledged", title: [e.outcome === "undone" ? "Unacknowledged " : "Acknowledged ", by(e)],
         details: [until(e)], note: e.comment && linked(e.comment) }),
     silence: (e) => ({ mark: "held", note: e.comment && linked(e.comment),
         title: e.outcome === "expired" ? ["Silence expired", e.user && " by " + e.user] : ["Silence saved ", by(e)],
-        details: e.outcome === "expired" ? [e.createdBy && "last saved by " + e.createdBy] : [until(e)] }),
+        details: e.outcome === "expired" ? [e.createdBy && "last saved by " + e.createdBy] : [laterStart(e), until(e)] }),
     gap: (e) => ({ mark: "warning", title: "Gap in the history", note: e.cause,
         details: [`${e.peer} ${e.lost ? "lost " + counted(e.lost, "event") : "may have lost events"}`,
             e.since && ["since ", time.at(moment(e.since))]] }),

@@ -15,10 +15,10 @@ static void warn_if_unused(struct warner *w, const struct config_receiver *r)
 {
     if (r->is_routed || r->integration_count == 0 || !warner_wants(w, WARNING_UNUSED_RECEIVER))
         return;
-    warner_add(w, WARNING_UNUSED_RECEIVER, r->node, NULL,
-               arena_printf(&w->mem, "receiver \"%.*s\" is never notified: no route leads to it",
-                            STR(r->name)),
-               S("name it in a route or as a fallback, or remove it"));
+    warner_add(
+        w, WARNING_UNUSED_RECEIVER, r->node, NULL,
+        arena_printf(&w->mem, "receiver \"%.*s\" is unused: no route leads to it", STR(r->name)),
+        S("name it in a route or as a fallback, or remove it"));
 }
 
 // `[]` is how a generator or a person says "none", so only a key without a value counts.
