@@ -85,8 +85,9 @@ class Night:
         self.sink = world.sink()
         self.sink.answers["/hook/storage"] = 503
         self.members = []
-        flags = ["--web.enable-receiver-tests", "--cluster.settle-timeout=1s", "--cluster.probe-interval=20s",
-                 "--cluster.probe-timeout=10s", "--no-cluster.replicate-alerts"]
+        # On a slow machine, the failing pager would add a built-in alert to the cards after five minutes.
+        flags = ["--web.enable-receiver-tests", "--no-built-in-alerts", "--cluster.settle-timeout=1s",
+                 "--cluster.probe-interval=20s", "--cluster.probe-timeout=10s", "--no-cluster.replicate-alerts"]
         for i in range(size):
             self.members.append(world.alertmanager(f"am-{i + 1}", CONFIG.replace("HOOK", self.sink.url("")), peers=self.members,
                                                    cluster=size > 1, prefix="/am", flags=flags).start())
