@@ -219,7 +219,7 @@ bool readers_get_patiently(struct file_query q, const struct read_wait *w, struc
         begin_read(r);
         if (now() >= w->slow_at)
             w->on_slow();
-        if (r->ended < number)
+        if (r->ended < number && !w->is_canceled) // begin_read has released the lock
             await_any_result(MIN(now() + pause_max, w->slow_at));
     }
     return conclude(r, number, out, err);
