@@ -16,8 +16,9 @@ struct facts { // about an alert on a route
     time_ns due_at;           // of an escalation or a fallback; 0: no wait runs
 
     // The remaining members are about one integration.
-    bool is_owed;      // it lacks the alert's current state
-    bool is_under_way; // a flush has seen that
+    bool is_owed;          // it lacks the alert's current state
+    bool is_under_way;     // a flush has seen that
+    bool may_be_mentioned; // no flush has seen the alert, and its group has an open incident
     const struct peer_failure *failure;
 };
 
@@ -117,8 +118,12 @@ static void explain(const struct facts *f, struct alert_answer *answer)
                                       (f->is_owed || is_paged_again);
     bool ignores_muting = is_resolved && answer->integration->send_resolved_when_muted;
     if (is_resolved && !f->is_owed && !may_wait) {
-        say(answer, ANSWER_UNNEEDED, "has nothing pending",
-            S("The alert has resolved; the history shows whether it was notified"));
+        if (f->may_be_mentioned && answer->integration->send_resolved)
+            say(answer, ANSWER_UNNEEDED, "is owed no page",
+                S("The alert has resolved, which its group's next flush may still send"));
+        else
+            say(answer, ANSWER_UNNEEDED, "has nothing pending",
+                S("The alert has resolved; the history shows whether it was notified"));
         return;
     }
     if ((!ignores_muting && explain_suppression(f, answer)) ||
@@ -164,6 +169,7 @@ static void read_delivery(struct facts *f, size_t i, struct pages_notification l
             answer->integration->send_resolved ? episode_is_open(&e) : episode_owes_firing(&e);
     f->is_under_way =
         e.state == EPISODE_RESOLVING || (episode_owes_firing(&e) && !episode_awaits_flush(&e));
+    f->may_be_mentioned = e.state == EPISODE_NONE && r && r->is_firing;
     answer->notified_at = is_sent ? last.sent_at : 0;
     if (is_sent && e.is_unlisted)
         answer->detail = S("The notification was shortened, and only counted this alert");

@@ -123,7 +123,7 @@ class Answers(OnCall):
             self.assertNotIn("otified", self.headline(am, "Unknown", "Disk", "host=h9"))
         self.resolve(a, "h1", "h2")
         self.headline(a, "The alert has resolved, which", "host=h1")
-        self.headline(a, "team has nothing pending", "host=h2")
+        self.headline(a, "team is owed no page", "host=h2")
 
     def test_the_worst_alerts_are_listed(self):
         am = self.single(self.slow())
