@@ -203,7 +203,9 @@ class EitherServer:
     def test_a_rule_that_has_never_fired_is_not_painted_red(self):
         self.alert("Patient")
         self.go_to_rule("Patient")
-        self.assertEqual((self.periods("firing"), self.periods("pending")), ([], [[1, 1]]))
+        (begin, end), = self.periods("pending")
+        self.assertEqual((self.periods("firing"), end), ([], 1))
+        self.assertGreater(begin, 0.7)  # with this vmalert, which the tests before may have kept running for minutes
         self.page.wait_text("Earlier periods may be missing")
 
     def test_earlier_periods_come_from_the_series_alerts(self):
