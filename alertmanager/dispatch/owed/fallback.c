@@ -76,15 +76,14 @@ static void add_record_and_mark_fallen_back(struct undelivered_page *page, struc
 }
 
 // After an edit of the routes, the page may still be owed under the alert's former group key. It
-// must fall back all the same. Returns false, so that map_find visits every incident of the alert.
-static bool add_rerouted_incident(const void *incident, const void *page)
+// must fall back all the same.
+static void add_rerouted_incident(void *owner, const struct rerouted_incident *o)
 {
-    const struct rerouted_incident *o = incident;
-    const struct route *primary = ((const struct undelivered_page *)page)->fallback->route->primary;
+    struct undelivered_page *page = owner;
+    const struct route *primary = page->fallback->route->primary;
     bool is_owed_to_primary = o->integration && integration_in(primary->receiver, o->record);
     if (is_owed_to_primary)
-        add_record_and_mark_fallen_back((struct undelivered_page *)page, o->record);
-    return false;
+        add_record_and_mark_fallen_back(page, o->record);
 }
 
 // This may mark the primary's episodes as fallen back.
@@ -96,7 +95,7 @@ static struct undelivered_page undelivered_page_of(const struct group *g,
     struct ledger_record *r;
     for (size_t i = 0; (r = group_next_record(primary, &i)) != NULL;)
         add_record_and_mark_fallen_back(&page, r);
-    map_find(&g->dispatcher->rerouted.by_alert, labels_hash(labels), add_rerouted_incident, &page);
+    rerouted_visit(g->dispatcher, labels, add_rerouted_incident, &page);
     return page;
 }
 
@@ -181,7 +180,8 @@ mono_ns fallback_page_at(const struct group *g, const struct labels *labels)
         return page_at;
     if (acks_covering(opt->acks, m->alert, now))
         return MONO_NEVER;
-    // A time interval has kept the failed reminder for long, and its cause may be gone meanwhile.
+    // A reminder fails at 21:59, and the route is muted from 22:00 to 08:00. If the alert has been
+    // acknowledged and that was undone during the night, the flush at 08:00 drops the reminder.
     if (was_wait_over && !has_cause_for_reminder(g, m->alert, page.hash))
         return MONO_NEVER;
     return page_at;

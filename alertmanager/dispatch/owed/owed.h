@@ -56,6 +56,10 @@ void rerouted_done(struct dispatcher *d);                           // after all
 
 struct group *rerouted_find_host(const struct rerouted_incident *o); // or NULL
 void rerouted_add_alert(struct rerouted_incident *o, struct labels *labels);
+// Calls `visit` for each rerouted incident that has the alert with these labels.
+typedef void rerouted_incident_fn(void *owner, const struct rerouted_incident *o);
+void rerouted_visit(const struct dispatcher *d, const struct labels *labels,
+                    rerouted_incident_fn *visit, void *owner);
 // Moves the record of `o` to `own`, which is the record under its heir's own key. If that is not
 // safe, this adds the heir's alerts to the incident instead, and returns false.
 bool rerouted_move_to_new_key(const struct group *g, struct rerouted_incident *o,

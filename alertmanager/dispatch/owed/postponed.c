@@ -17,11 +17,9 @@ static void visit_record(const struct record_visit *v, struct ledger_record *r)
         v->visit(r, ledger_episode(r, v->hash), v->arg);
 }
 
-// A callback for map_find. It returns false, so that every incident is visited.
-static bool visit_incident(const void *incident, const void *visit)
+static void visit_incident(void *visit, const struct rerouted_incident *o)
 {
-    visit_record(visit, ((const struct rerouted_incident *)incident)->record);
-    return false;
+    visit_record(visit, o->record);
 }
 
 // Visits the records of the alert's groups, and those under its former group keys.
@@ -32,7 +30,7 @@ static void visit_records(const struct dispatcher *d, const struct alert *a, str
         for (size_t i = 0; i < m->group->notify.integration_count; i++)
             visit_record(&v, group_record(m->group, i));
     }
-    map_find(&d->rerouted.by_alert, labels_hash(a->labels), visit_incident, &v);
+    rerouted_visit(d, a->labels, visit_incident, &v);
 }
 
 // ---- postponed resolutions ---------------------------------------------------------------------

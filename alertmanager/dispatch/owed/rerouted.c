@@ -38,27 +38,43 @@ static void remove_alert(struct rerouted_incident *o, struct labels *labels)
     labels_unref(labels);
 }
 
+struct incident_visit {
+    rerouted_incident_fn *visit;
+    void *owner;
+};
+
+// map_find stops at the first item for which its callback returns true, so this never does.
+static bool visit_and_go_on(const void *incident, const void *visit)
+{
+    const struct incident_visit *v = visit;
+    v->visit(v->owner, incident);
+    return false;
+}
+
+void rerouted_visit(const struct dispatcher *d, const struct labels *labels,
+                    rerouted_incident_fn *visit, void *owner)
+{
+    map_find(&d->rerouted.by_alert, labels_hash(labels), visit_and_go_on,
+             &(struct incident_visit){visit, owner});
+}
+
 struct page_visit {
-    uint64_t hash;
+    const struct labels *labels;
     rerouted_group_fn *visit;
     void *owner;
 };
 
-// Returns false, so that map_find goes on to every incident of the alert.
-static bool visit_if_page_is_owed(const void *incident, const void *visit)
+static void visit_if_page_is_owed(void *visit, const struct rerouted_incident *o)
 {
-    const struct rerouted_incident *o = incident;
     const struct page_visit *v = visit;
-    if (o->integration && episode_owes_firing(ledger_episode(o->record, v->hash)))
+    if (o->integration && episode_owes_firing(ledger_episode(o->record, labels_xxh64(v->labels))))
         v->visit(v->owner, o->group);
-    return false;
 }
 
 void dispatcher_visit_rerouted_pages(const struct dispatcher *d, const struct labels *labels,
                                      rerouted_group_fn *visit, void *owner)
 {
-    map_find(&d->rerouted.by_alert, labels_hash(labels), visit_if_page_is_owed,
-             &(struct page_visit){labels_xxh64(labels), visit, owner});
+    rerouted_visit(d, labels, visit_if_page_is_owed, &(struct page_visit){labels, visit, owner});
 }
 
 struct sent_search {
