@@ -254,10 +254,7 @@ static void put_link(struct json_writer *w, const struct alerts_view *s)
 // other peers are left to that second request, because one that is down would delay the list.
 static void put_own_failures(struct json_writer *w, struct am *am)
 {
-    size_t member_count = 0;
-    if (am->cluster)
-        cluster_members(am->cluster, &member_count);
-    json_member_flag(w, "hasOtherPeers", member_count > 1);
+    json_member_flag(w, "hasOtherPeers", am->cluster && cluster_member_count(am->cluster) > 1);
     json_put_key(w, S("failures"));
     pages_put_failures(w, am);
 }
