@@ -176,8 +176,9 @@ bool outage_is_sent(struct acks *acks, const struct alert *a, const struct ledge
 time_ns group_due_at(const struct group *g, const struct labels *labels);
 
 // A page fails at 10:00, and an edit routes the alert to another receiver at 10:01. The first
-// receiver is still owed that page. This visits a group for each such destination. The group has
-// one integration, and its route supplies only the timers.
+// receiver is still owed that page. This calls `visit` once for each integration that is owed such
+// a page, with a group that has only this integration. Take the receiver's name from the group,
+// since the group's route may lead to another receiver.
 typedef void rerouted_group_fn(void *owner, const struct group *g);
 void dispatcher_visit_rerouted_pages(const struct dispatcher *d, const struct labels *labels,
                                      rerouted_group_fn *visit, void *owner);

@@ -60,8 +60,8 @@ export class Matches {
         return found ? Date.now() - began : 0;
     }
 
-    /** Suppose that a rule matches nothing at 10:00:00, fires at 10:00:10 and resolves at 10:00:20. The response from 10:00:00
-     * must not apply again then. @param {Rule[]} rules */
+    /** Suppose that a rule matches nothing at 10:00:00, fires at 10:00:10 and resolves at 10:00:20. The "no match" of
+     * 10:00:00 must not be shown again at 10:00:20. @param {Rule[]} rules */
     forgetDisproved(rules) {
         for (const key of rules.filter((r) => r.lastSamples > 0).map(keyOf)) {
             if (this.states.get(key) === "nomatch") {

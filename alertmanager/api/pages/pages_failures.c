@@ -129,8 +129,9 @@ static void put_integrations(struct json_writer *w, const struct receiver_failur
     json_array_end(w);
 }
 
-// A fallback that waits again, or an escalation, has given up its failed notification. Any other
-// wait only delays the next attempt.
+// A fallback fails for one alert at 10:05, and the primary receiver accepts that alert at 10:06. If
+// the fallback then waits for a second alert, it retries nothing, and is no longer failing. The
+// same holds for an escalation. Any other wait, as for a rate limit, only delays the next attempt.
 static bool is_outcome(enum decision_kind kind)
 {
     return kind < DECISION_WAITS_FOR_CLUSTER || kind == DECISION_WAITS_TO_ESCALATE ||
