@@ -27,6 +27,14 @@ INTERCEPT = """{
     };
 }"""
 
+# Somebody else's acknowledgement reaches the server during the next click, too late for the page to learn of it.
+ACKNOWLEDGE_BEFORE_CLICK = """document.addEventListener("click", () => {
+    const request = new XMLHttpRequest();
+    request.open("POST", "/api/v2/acknowledgements", false);
+    request.setRequestHeader("Content-Type", "application/json");
+    request.send(JSON.stringify(%s));
+}, { capture: true, once: true })"""
+
 
 def seconds(text):
     return datetime.fromisoformat(text).timestamp()
@@ -69,9 +77,6 @@ class UiActions(OnCall):
         self.page.go("about:blank")
         self.page.go(f"http://{self.am.address}/{address}")
         self.page.evaluate(f"localStorage.defaultCreator = '{name}'")
-
-    def pause(self):
-        self.page.click("Live", "header")
 
     def check_look(self, name):
         self.page.check_barriers()
@@ -127,11 +132,11 @@ class UiActions(OnCall):
         self.page.click("Unacknowledge")
         self.page.wait_text("Acknowledgement undone", ".notices")
         self.assertEqual(self.acks(), {})
+        self.page.wait_gone("Acknowledged by on-call")
 
         self.acknowledge(self.am, *hosts)
         self.page.wait_text("Acknowledged by on-call")
-        self.pause()
-        self.acknowledge(self.am, hosts[0], createdBy="bob")
+        self.page.evaluate(ACKNOWLEDGE_BEFORE_CLICK % json.dumps({"alerts": [self.firing[hosts[0]]], "createdBy": "bob"}))
         self.page.click("Unacknowledge")
         self.page.wait_text("the acknowledgements have changed", ".notices")
         self.assertEqual(len(self.acks()), 11)
