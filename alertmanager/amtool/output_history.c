@@ -162,6 +162,9 @@ static void describe_delivered(struct details *d)
         begin_clause(d, "SHADOW, NOT SENT");
     add_count(d, "firing");
     add_count(d, "resolved");
+    double unlisted = json_number(member(d->event, "unlisted"));
+    if (unlisted > 0)
+        buf_printf(begin_clause(d, ""), "%.0f of them only counted", unlisted);
     add_role_and_cause(d);
     double attempts = json_number(member(d->event, "attempts"));
     if (attempts > 1) // the count begins again with each flush, and so with a restart

@@ -182,8 +182,7 @@ static bool is_still_firing(struct am *am, const struct history_event *e, struct
 {
     const struct alert *a = find_stored(am, e->labels, mem);
     return a && !alerts_is_over(am->alerts, a, env_now(am->env)) &&
-           MIN(a->starts_at.t, alert_changed_at(a, TIME_MIN)) <
-               add_saturated(e->time, HISTORY_MISSED_RESOLUTION);
+           alert_firing_since(a) < add_saturated(e->time, HISTORY_MISSED_RESOLUTION);
 }
 
 // Writes the next of history_query.places, if the request has asked for them.

@@ -96,6 +96,7 @@ static const struct field FIELDS[] = {
     [34] = FIELD(AS_HASH, page, NULL),
     [35] = FIELD(AS_COUNT, integration_count, NULL),
     [36] = FIELD(AS_COUNT, is_start_guessed, NULL),
+    [37] = FIELD(AS_COUNT, unlisted_count, "unlisted"),
 };
 
 #define each_field(f)                                                                              \

@@ -81,6 +81,7 @@ struct history_event {
     str members;            // a notification's alerts, the changed ones first
     uint64_t changed_count; // among the members; recorded only if their names differ
     uint64_t firing_count, resolved_count, attempts;
+    uint64_t unlisted_count; // DELIVERED: the alerts that a shortened notification had no room for
     // FAILED: when the newest of the unnotified alerts that still fire began to fire. It is
     // TIME_MIN if there is no such alert.
     time_ns newest_start;

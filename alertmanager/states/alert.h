@@ -147,6 +147,13 @@ static inline time_ns alert_changed_at(const struct alert *a, time_ns now)
     return has_expired ? a->ends_at.t : sub_saturated(a->updated_at, DUR_MS(a->age_ms));
 }
 
+// Returns since when a firing alert has fired. That is its startsAt, unless the alert arrived
+// earlier. A post without startsAt gets its endsAt as the start, as in upstream.
+static inline time_ns alert_firing_since(const struct alert *a)
+{
+    return MIN(a->starts_at.t, alert_changed_at(a, TIME_MIN));
+}
+
 static inline void alert_set_changed_at(struct alert *a, time_ns at)
 {
     a->age_ms = (uint32_t)CLAMP(a->updated_at / DUR_MS(1) - at / DUR_MS(1), 0, ALERT_AGE_MS_MAX);

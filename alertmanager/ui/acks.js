@@ -69,7 +69,7 @@ async function undoChange(card, made) {
 /** The rows that are not acknowledged yet. @param {Card} card @param {Row[]} rows @returns {Target} */
 export function rowsTarget(card, rows) {
     const open = rows.filter((row) => !row.ack);
-    const alerts = open.map((row) => ({ labels: { ...card.labels, ...row.labels }, startsAt: time.iso(row.since) }));
+    const alerts = open.map((row) => ({ labels: { ...card.labels, ...row.labels }, startsAt: time.iso(row.startsAt) }));
     return { key: rows.length === card.count ? card.id : rows[0].id, count: alerts.length, name: nameOf(card, open),
         hasHeartbeat: open.some((row) => row.isHeartbeat), save: (terms) => api.acknowledge(alerts, terms), undo: undoWhole };
 }

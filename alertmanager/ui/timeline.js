@@ -56,7 +56,7 @@ function reason({ role = "direct", cause = "" }) {
 /** @param {HistoryEvent} e */
 const notificationDetails = (e) => [
     joined([e.firing ? `${figure(e.firing)} firing` : "", e.resolved ? `${figure(e.resolved)} resolved` : ""], ", "),
-    reason(e), e.integration, e.peer && "sent by " + e.peer];
+    e.unlisted && `${figure(e.unlisted)} of them only counted`, reason(e), e.integration, e.peer && "sent by " + e.peer];
 
 /** @type {{ [kind: string]: (e: HistoryEvent) => Wording }} */
 const WORDINGS = {
@@ -74,7 +74,7 @@ const WORDINGS = {
         title: (e.deliveredAt ? "Delayed to " : e.outcome === "no response" ? "No response from " : "Not delivered to ") + e.receiver,
         details: notificationDetails(e),
         note: [h("span.error", null, e.error), " · ", e.deliveredAt ? `delivered ${between(e.time, e.deliveredAt)} later` : joined([
-            e.outcome === "permanent" && "permanent failure", e.outcome === "no response" && "it may have arrived",
+            e.outcome === "permanent" && "not retried before the next flush", e.outcome === "no response" && "it may have arrived",
             ["last attempt ", time.at(moment(e.lastAttemptAt ?? e.time))], "no later delivery is recorded"])] }),
     acknowledgement: (e) => ({ mark: "acknowledged", title: [e.outcome === "undone" ? "Unacknowledged " : "Acknowledged ", by(e)],
         details: [until(e)], note: e.comment && linked(e.comment) }),

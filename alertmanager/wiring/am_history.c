@@ -302,6 +302,7 @@ static void add_members(const struct am *am, struct history_event *e, struct buf
         if (a->role < first || a->role > last)
             continue;
         ++*(a->is_resolved ? &e->resolved_count : &e->firing_count);
+        e->unlisted_count += a->is_cut && e->kind == HISTORY_DELIVERED;
         bool is_new_name =
             is_mixed && count < HISTORY_MEMBERS_MAX && add_name(am, &names, a->labels);
         if (count >= count_max && !is_new_name)

@@ -41,6 +41,7 @@ struct health_problems {
     struct health_problem *items; // sorted by kind, the oldest of each kind first
     size_t count;
     size_t by_kind[PROBLEM_KIND_COUNT];
+    size_t hanging_count; // integrations with a hanging request; they are not in by_kind
 };
 
 // Returns the current health problems. Their strings are in `mem`, or valid until the next event

@@ -4,6 +4,7 @@
 import json
 import os
 import socket
+import subprocess
 import unittest
 from datetime import UTC, datetime, timedelta
 from urllib.parse import quote
@@ -122,6 +123,7 @@ class Deliveries(PageTest):
         self.page.wait_text("not notified yet", ".card")
         wait_for("the request to hang", lambda: "hangs" in am.get("/api/v2/pages/failures").text)
         self.page.wait_text("failing since", ".card")
+        self.page.wait_text("1 integration failing", "header")
         self.page.click("Why")
         self.page.wait_text("the request hangs", ".verdict")
         self.page.go(f"http://{am.address}/#/routes?filter={{alertname=Hanging}}")
@@ -164,13 +166,40 @@ class Deliveries(PageTest):
         self.assertEqual(datetime.fromisoformat(self.answer(am, "team")["until"]),
                          datetime.fromisoformat(am.get(f"/api/v2/silence/{second}").json()["endsAt"]))
 
-    def test_why_says_how_many_alerts_were_only_counted(self):
+    def test_why_and_the_history_say_how_many_alerts_were_only_counted(self):
         am = self.alertmanager("short", self.config({"group_wait": "1s"}, max_alerts=2)).start()
         am.post_alerts([alert("Short", host=host) for host in "abcde"])
         self.sink.wait(1, name="Short")
         self.page.go(f"http://{am.address}/#/alerts")
         self.page.click("Why")
         self.page.wait_text("3 of them only counted")
+        self.page.go(f"http://{am.address}/#/history")
+        self.page.wait_text("5 firing · 3 of them only counted")
+        amtool = [self.world.program("amtool"), f"--alertmanager.url=http://{am.address}", "history"]
+        self.assertIn("3 of them only counted", subprocess.check_output(amtool, text=True))
+
+    def test_an_alert_without_a_start_has_fired_since_its_arrival(self):
+        am = self.alertmanager("startless", self.config()).start()
+        am.post_alerts([{"labels": {"alertname": "Startless"}, "endsAt": rfc3339(3600)}])
+        self.page.go(f"http://{am.address}/#/alerts")
+        self.page.wait("/^[1-9]/.test(document.querySelector('.card .when')?.innerText)")
+        self.page.evaluate("localStorage.defaultCreator = 'ann'")
+        self.page.click("Acknowledge 1 h")
+        wait_for("the acknowledgement", lambda: am.get("/api/v2/acknowledgements").json())
+
+    def test_the_history_says_when_a_rejected_notification_is_retried(self):
+        self.sink.answers["/hook/rejecting"] = 400
+        am = self.alertmanager("rejected", self.config(team=["rejecting"])).start()
+        am.post_alerts([alert("Rejected")])
+        self.page.go(f"http://{am.address}/#/history")
+        self.page.wait_text("not retried before the next flush")
+
+    def test_the_history_says_when_a_planned_silence_begins(self):
+        am = self.alertmanager("planning", self.config()).start()
+        silence(am, "maintenance", starts_in=8000, alertname="Later")
+        self.page.go(f"http://{am.address}/#/history")
+        self.page.wait_text("Silence saved")
+        self.assertRegex(self.page.text(".event"), "from .* until ")
 
     def test_the_successor_of_a_deleted_integration_is_not_failing(self):
         self.sink.answers["/hook/dead"] = 503

@@ -17,7 +17,7 @@ import { counted } from "./words.js";
 
 /** @typedef {Alert & { shared: Labels }} Row */
 
-const NOTABLE_LAG_MS = 60000;
+const NOTABLE_LAG_MS = 15000; // the default -rule.evalDelay is twice as long
 
 /** @param {Alert} a */
 const marks = (a) => [a.restored && "restored", a.stabilizing && "stabilizing"];

@@ -25,14 +25,14 @@ void card_init(struct card *c, uint64_t id, const struct route *route, struct la
                        .shared_labels = UINT64_MAX,
                        .shared_annotations = UINT64_MAX,
                        .severity = SEVERITIES,
-                       .since = first->starts_at.t,
+                       .since = alert_firing_since(first),
                        .rows_to = CARD_ROWS};
 }
 
 static int compare_rows(const void *a, const void *b)
 {
     const struct card_row *x = a, *y = b;
-    time_ns t = x->alert->starts_at.t, u = y->alert->starts_at.t;
+    time_ns t = alert_firing_since(x->alert), u = alert_firing_since(y->alert);
     if (x->is_suppressed != y->is_suppressed)
         return x->is_suppressed ? 1 : -1;
     if (x->severity != y->severity)
@@ -102,7 +102,7 @@ static void count_alert(struct card *c, const struct card_row *row, const struct
     c->acknowledged += row->is_acknowledged;
     c->unhandled += !row->is_suppressed && !row->is_acknowledged;
     c->severity = MIN(c->severity, row->severity);
-    c->since = MIN(c->since, a->starts_at.t);
+    c->since = MIN(c->since, alert_firing_since(a));
     c->shared_labels = still_shared(c->shared_labels, c->first->labels, a->labels);
     c->shared_annotations =
         still_shared(c->shared_annotations, c->first->annotations, a->annotations);

@@ -79,7 +79,8 @@ static void put_row(struct json_writer *w, struct am *am, const struct card *c,
     json_object_begin(w);
     json_member_fingerprint(w, "id", row->alert->labels->fingerprint);
     json_member_str(w, "severity", severity_str(row->severity));
-    pages_put_time(w, "since", row->alert->starts_at.t);
+    pages_put_time(w, "since", alert_firing_since(row->alert));
+    pages_put_time(w, "startsAt", row->alert->starts_at.t);
     json_member_str(w, "source", symbol_str(row->alert->generator_url));
     put_texts(w, c, row->alert, false);
     json_member_place(w, place);

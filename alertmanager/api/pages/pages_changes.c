@@ -81,6 +81,7 @@ static void put_peers_without_acks(struct json_writer *w, struct am *am, struct 
 static void put_problems(struct json_writer *w, struct am *am, struct arena *mem)
 {
     struct health_problems problems = health_problems_now(am, mem);
+    problems.by_kind[PROBLEM_RECEIVER] += problems.hanging_count; // as the cards and Status show it
     json_member_object(w, "problems");
     for (enum health_problem_kind kind = 0; kind < PROBLEM_KIND_COUNT; kind++) {
         if (problems.by_kind[kind] > 0)

@@ -826,6 +826,7 @@ components:
         groupLabels: {type: object, additionalProperties: {type: string}}
         firing: {type: integer, description: Number of firing alerts in the notification.}
         resolved: {type: integer, description: Number of resolved alerts in the notification.}
+        unlisted: {type: integer, description: 'Number of those alerts that a shortened notification only counted, as with max_alerts.'}
         alerts: {type: array, items: {$ref: '#/components/schemas/HistoryAlert'}, description: The first ten alerts of the notification.}
         attempts: {type: integer}
         error: {type: string}
