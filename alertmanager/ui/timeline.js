@@ -67,7 +67,7 @@ const WORDINGS = {
             e.outcome === "expired" && "its sender stopped resending it"] }),
     muted: (e) => ({ mark: "held", title: MUTINGS[e.cause ?? ""] ?? "Muted", note: e.comment && linked(e.comment),
         details: [by(e), until(e), e.id && h("a", { href: silenceLink(e.id) }, "silence"), e.inhibitedBy && inhibitor(e.inhibitedBy),
-            e.timeIntervals && `for ${e.receiver} by the time interval ${e.timeIntervals}`] }),
+            e.timeIntervals && `for ${e.receiver} because of the time interval ${e.timeIntervals}`] }),
     delivered: (e) => ({ mark: "good", title: (e.outcome === "not sent" ? "Would be sent to " : "Delivered to ") + e.receiver,
         details: [...notificationDetails(e), (e.attempts ?? 1) > 1 && `${e.attempts} attempts in its last flush`] }),
     failed: (e) => ({ mark: e.deliveredAt ? "warning" : "critical",

@@ -383,7 +383,9 @@ void am_history_attempt(struct am *am, const struct attempt_report *report)
         e.integration_count = report->group->integration_count;
         e.outcome = am->shadow ? S("not sent") : S("");
     } else {
+        // If a request hangs from 10:00 to 10:05, the notification is late since 10:00.
         e.other_time = e.time;
+        e.time = MIN(report->began_at, e.time);
         e.newest_start = newest_start_of(report->alerts);
         e.error = err_str(&result->err);
         e.outcome = result->has_no_response ? S("no response")

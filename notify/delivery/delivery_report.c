@@ -198,6 +198,7 @@ static struct attempt_report report_of(const struct delivery *d, const struct no
         .notification_id = hash_mix(notify_log_key_id(&r->key),
                                     (uint64_t)(r->last.version ^ d->attempt.plan.missed_since)),
         .number = d->retries.count,
+        .began_at = d->attempt.plan.made_at,
         .result = result,
     };
 }
@@ -253,8 +254,8 @@ static bool is_hanging(const struct delivery *d, mono_ns now)
 {
     if (!d->attempt.request || now - d->attempt.started_at < DELIVERY_HANGS_AFTER)
         return false;
-    // A peer that has taken over may have delivered the notification meanwhile.
-    return d->opt.record->last.sent_at <= d->attempt.plan.made_at;
+    // Another peer may have delivered the notification meanwhile, even with an earlier request.
+    return d->opt.record->last.version == d->attempt.plan.follows;
 }
 
 void delivery_visit_hanging(const struct pipeline *p, hanging_request_fn *visit, void *owner)

@@ -33,6 +33,7 @@ struct attempt_report {
     str key;                  // notify_message.key
     uint64_t notification_id; // identifies the notification on all peers, until it is delivered
     uint32_t number;          // among the attempts of this delivery, from 1
+    time_ns began_at;
     const struct notify_result *result;
 };
 

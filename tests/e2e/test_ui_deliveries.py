@@ -5,6 +5,8 @@ import json
 import os
 import socket
 import subprocess
+import threading
+import time
 import unittest
 from datetime import UTC, datetime, timedelta
 from urllib.parse import quote
@@ -114,6 +116,22 @@ class Deliveries(PageTest):
         self.page.go(f"http://{am.address}/#/why?route={quote(self.answer(am, 'lead')['route'])}&filter={{alertname=Planned}}")
         self.page.wait_text("or later, because of a silence")
 
+    def test_a_restarted_peer_announces_the_stored_escalation_before_the_cluster_has_settled(self):
+        def due_at(am):
+            cards = am.get("/api/v2/pages/alerts").json()["items"]
+            return cards and cards[0]["routes"][-1].get("dueAt")
+
+        config = self.config({"continue": True}, {"receiver": "lead", "escalation": True, "group_wait": "1h"})
+        am = self.world.alertmanager("restarted", config, flags=["--cluster.settle-timeout=1s"]).start()
+        self.addCleanup(am.stop)
+        am.post_alerts([alert("Stored", 7200)])
+        self.sink.wait(1, name="Stored")
+        wait_for("three seconds of the wait", lambda: due_at(am) / 1000 < time.time() + 3597)
+        before = due_at(am)
+        am.stop()
+        am.start()
+        self.assertAlmostEqual(wait_for("the card", lambda: due_at(am)), before, delta=1000)
+
     def test_a_pager_that_never_responds_is_failing(self):
         pager = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         am = self.alertmanager("hanging", am_config(f"http://127.0.0.1:{pager.getsockname()[1]}", group_wait="0s")).start()
@@ -129,6 +147,46 @@ class Deliveries(PageTest):
         self.page.go(f"http://{am.address}/#/routes?filter={{alertname=Hanging}}")
         self.page.wait_text("Routed to", ".verdict")
         self.page.wait_text("the request hangs", ".verdict")
+
+    def test_a_delay_counts_from_the_request_that_got_no_response(self):
+        def second_only(_):
+            if not asked.is_set():
+                asked.set()
+                retried.wait(60)
+            retried.set()
+            return 200
+
+        asked, retried = threading.Event(), threading.Event()
+        self.sink.answers["/hook/silent"] = second_only
+        am = self.alertmanager("delayed", self.config(team=["silent"], timeout="2s")).start()
+        am.post_alerts([alert("Delayed")])
+        self.page.go(f"http://{am.address}/#/history")
+        self.page.wait_text("Delayed to team")
+        failure = am.get("/api/v2/history?kind=failed").json()["events"][0]
+        began_at, ended_at = (datetime.fromisoformat(failure[name]) for name in ("time", "lastAttemptAt"))
+        self.assertGreater(ended_at - began_at, timedelta(seconds=1.9))
+
+    def test_a_slow_duplicate_of_a_delivered_page_is_no_failure(self):
+        def first_only(_):
+            if arrivals.acquire(blocking=False):
+                duplicated.wait(60)
+                return 200
+            duplicated.set()
+            return "never"
+
+        arrivals, duplicated, sink = threading.Semaphore(1), threading.Event(), self.world.sink()
+        sink.answers["/hook/team"] = first_only
+        config, flags = am_config(sink.url("team"), group_wait="0s"), ["--cluster.settle-timeout=1s", "--cluster.peer-timeout=1s"]
+        first = self.world.alertmanager("quick", config, flags=flags).start()
+        second = self.world.alertmanager("second-try", config, [first], flags=flags).start()
+        for am in first, second:
+            self.addCleanup(am.kill)
+            wait_for("the cluster", lambda am=am: am.is_settled(2))
+        first.post_alerts([alert("Slow")])
+        sink.wait(1, name="Slow")
+        self.page.go(f"http://{first.address}/#/alerts")
+        self.page.wait("/notified ([2-9][0-9] s|[0-9]+ min) ago/.test(document.querySelector('.card')?.innerText)")
+        self.assertNotIn("hangs", first.get("/api/v2/pages/failures").text)
 
     def open_without_the_peers_failures(self, am):
         self.page.call("Network.enable")

@@ -59,6 +59,11 @@ class Typing(PageTest):
             self.assertEqual(self.read_at_noon(f"m.readMoment('{end}', m.readMoment('{start}', m.now()))"), meant, (start, end))
         self.assertEqual(self.call("words.js", "m.exactSpan(33 * m.HOUR + 33 * m.MINUTE)"), "1 d 9 h 33 min")
 
+    def test_a_start_in_the_past_is_shown_as_now(self):
+        self.go("#/silences/new", "#start")
+        self.page.fill("#start", "yesterday 22:00")
+        self.page.wait_text("now, since a silence cannot begin in the past")
+
     def test_a_phrase_or_a_url_stays_text(self):
         self.go("#/settings", "main h1")
         for typed, word in ((url := "https://shop.example/health?full=1", url), ('"code=500"', "code=500"),

@@ -298,6 +298,9 @@ mono_ns escalation_due_at(const struct group *g, const struct labels *labels)
         return add_saturated(since, g->route->wait);
 
     struct wait w = escalation_wait_of(g, labels);
+    // A peer that has just started runs no checks yet, but has loaded the alert's wait.
+    if (!pipeline_is_settled(g->dispatcher->opt.pipeline) && wait_is_running(&w))
+        since = MIN(since, w.since);
     if (since == MONO_NEVER) // the wait has not begun, so its start is estimated
         since = levels_wait_start(g, m->alert, &w).since;
     if (!does_wait_end_in_page(g, &w, m->alert, since))
