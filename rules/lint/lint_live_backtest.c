@@ -238,14 +238,24 @@ static str describe(const struct backtest *h, struct tally t, const struct rule_
                         STR(live_duration_text(rule->for_ns, mem)));
 }
 
+// Returns why the count may be too low, or an empty text.
+static str describe_limits(const struct backtest *h, struct tally t, dur_ns interval,
+                           struct arena *mem)
+{
+    struct buf text = {.mem = mem};
+    if (h->limit.n && (h->with_data == 0 || h->with_data == h->covered))
+        buf_printf(&text, "older alerts were not counted: %.*s", STR(h->limit));
+    if (interval < h->step && t.fired + t.pending_only > 0)
+        buf_printf(&text, "%sthis is sampled every %.*s, and may miss shorter alerts and gaps",
+                   text.n ? "; " : "", STR(live_duration_text(h->step, mem)));
+    return buf_str(&text);
+}
+
 static void report(struct live_worker *w, const struct backtest *h)
 {
     const struct rule_conf *rule = w->rule->conf;
     struct tally t = count_alerts(h, rule);
-    bool is_cut = h->limit.n && (h->with_data == 0 || h->with_data == h->covered);
-    str advice = is_cut
-                     ? arena_printf(&w->mem, "older alerts were not counted: %.*s", STR(h->limit))
-                     : S("");
+    str advice = describe_limits(h, t, w->rule->group->interval, &w->mem);
     live_report(w->run, w->rule,
                 (struct lint_finding){LINT_FIRING_COUNT, DIAGNOSTIC_INFO,
                                       .message = describe(h, t, rule, &w->mem), .advice = advice,

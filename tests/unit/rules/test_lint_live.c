@@ -599,6 +599,10 @@ static void firing_counts(void **state)
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++)
         check_str(lint_alert(s, "down > 0", CASES[i][0], LINT_FIRING_COUNT),
                   arena_printf(&s->mem, "info [] the alert %s", CASES[i][1]));
+    check_str(lint(s, S("groups: [{name: g, interval: 5s, rules: [{alert: A, expr: down > 0}]}]"),
+                   LINT_FIRING_COUNT),
+              S("info [] the alert would have fired 3 times in the last week, for up to 31m; this "
+                "is sampled every 1m, and may miss shorter alerts and gaps"));
     check_str(lint_alert(s, "down > 1", "", LINT_FIRING_COUNT),
               S("info [] the alert would not have fired in the last week"));
     check_str(lint(s, S("groups: [{name: g, rules: [{record: r, expr: up}]}]"), ALL_CHECKS), S(""));
