@@ -200,6 +200,25 @@ class EitherServer:
         self.assertEqual(self.texts(".rule b"), ["Share"])
         self.assertEqual([q for q in questions if "clock" in q], [])
 
+    def test_no_match_spares_a_rule_that_needs_no_series(self):
+        source = self.source.address
+
+        class Handler(mock_http.Handler):
+            def do_POST(self):
+                reply = request("POST", source, self.path, self.read_body())
+                self.respond(reply.status, json.dumps({**reply.json(), "stats": {"seriesFetched": "0"}}).encode())
+
+        proxy = mock_http.Server(Handler, ignores_errors=True)
+        self.addCleanup(proxy.close)
+        exprs = {"Misspelt": FAST["Misspelt"], "Timed": "vector(1) and on() hour() > 24", "Gone": "absent(x) and on() hour() > 24"}
+        vmalert = self.world.vmalert("unfetched", one_group([{"alert": name, "expr": e} for name, e in exprs.items()]),
+                                     proxy.address, [], flags=["-notifier.blackhole", "-group.maxStartDelay=1s"]).start()
+        self.addCleanup(vmalert.stop)
+        wait_for("the evaluations", lambda: all("lastSeriesFetched" in self.rule(name, vmalert) for name in exprs))
+        self.go("groups?state=nomatch", vmalert)
+        self.wait_total("no match", 1)
+        self.assertEqual(self.texts(".rule b"), ["Misspelt"])
+
     def test_a_rule_that_has_never_fired_is_not_painted_red(self):
         self.alert("Patient")
         self.go_to_rule("Patient")

@@ -14,8 +14,12 @@ export const NO_MATCH_LIMIT = "“No match” lists the rules that cannot have a
     "a rule can do without, such as one side of “or”. To look for those, run the live checks on a rule's page.";
 
 /** A filter that finds no logs is the normal state of a rule. @param {Rule} r */
-const isInDoubt = (r) => r.health === "ok" && hasHappened(r.lastEvaluation) && ["inactive", "ok"].includes(r.state) &&
-    r.lastSamples === 0 && r.lastSeriesFetched !== 0 && r.datasourceType !== "vlogs";
+const isInDoubt = (r) => r.health === "ok" && hasHappened(r.lastEvaluation) && ["inactive", "ok", "nomatch"].includes(r.state) &&
+    r.lastSamples === 0 && r.datasourceType !== "vlogs";
+
+/** The state of a rule that is in doubt, if it lacks no series. The API's "nomatch" is upstream's, and only says that no series was
+ * fetched. That is also true of `absent(x) and on() hour() > 20` at noon. @param {Rule} r */
+const restingState = (r) => (r.type === "recording" ? "ok" : "inactive");
 
 /** @param {Rule} r */
 const keyOf = (r) => `${r.group_id} ${r.id}`;
@@ -55,7 +59,7 @@ export class Matches {
         for (const r of rules.filter((rule) => found || !rule.lastSeriesFetched)) {
             const error = found ? found.errors[r.id] : failure;
             this.errors.set(keyOf(r), error);
-            this.states.set(keyOf(r), !found || error ? "unknown" : found.unmatched.includes(r.id) ? "nomatch" : r.state);
+            this.states.set(keyOf(r), !found || error ? "unknown" : found.unmatched.includes(r.id) ? "nomatch" : restingState(r));
         }
         return found ? Date.now() - began : 0;
     }
