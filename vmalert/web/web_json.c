@@ -132,12 +132,12 @@ static void put_updates(struct api *a, const struct group *g, const struct rule 
         api_put_time(a, "at", u->at);
         json_member_i64(&a->w, "duration", u->duration);
         json_put_key(&a->w, S("error"));
-        if (u->error)
-            json_put_str(&a->w, str_c(u->error));
+        if (u->failure)
+            json_put_str(&a->w, u->failure->error);
         else
             json_put_null(&a->w);
-        if (u->cause)
-            json_member_str(&a->w, "error_cause", str_c(u->cause));
+        if (u->failure && u->failure->cause.n)
+            json_member_str(&a->w, "error_cause", u->failure->cause);
         json_member_i64(&a->w, "samples", u->samples);
         json_put_key(&a->w, S("series_fetched"));
         if (u->series_fetched >= 0)
@@ -235,8 +235,8 @@ void api_put_rule(struct api *a, const struct group *g, const struct any_rule *a
     if (any->alerting)
         put_map(w, "annotations", &r->conf->annotations);
     json_member_str(w, "lastError", problem);
-    if (last && last->cause)
-        json_member_str(w, "lastErrorCause", rule_problem(a, g, any, str_c(last->cause)));
+    if (last && last->failure && last->failure->cause.n)
+        json_member_str(w, "lastErrorCause", rule_problem(a, g, any, last->failure->cause));
     json_member_seconds(w, "evaluationTime", last ? last->duration : 0);
     api_put_time(a, "lastEvaluation", last ? last->time : TIME_UNSET);
     if (any->alerting && with_alerts)
