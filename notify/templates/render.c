@@ -89,9 +89,19 @@ enum outcome {
     OUTCOME_OUT_OF_STEPS,
 };
 
-// Runs the template with an output limit of bytes_max, and charges the message for the work. A
-// failure leaves nothing allocated in the arena.
-static enum outcome execute(const struct rendering *r, const struct tpldata *data, size_t bytes_max,
+struct room {
+    size_t output_bytes; // also the limit for each function's result
+    size_t scratch_bytes;
+};
+
+static struct room room_for(size_t text_bytes)
+{
+    return (struct room){text_bytes, MIN(text_bytes * SCRATCH_EXPANSION, TPL_MEMORY_BYTES_MAX)};
+}
+
+// Runs the template, and charges the message for the work. A failure leaves nothing allocated in
+// the arena.
+static enum outcome execute(const struct rendering *r, const struct tpldata *data, struct room room,
                             str *ret, struct err *err)
 {
     const struct notify_context *c = r->context;
@@ -103,11 +113,10 @@ static enum outcome execute(const struct rendering *r, const struct tpldata *dat
         .owner = c->zones,
     };
     uint64_t steps = 0, steps_max = MAX(r->work->steps_left / 2, (uint64_t)STEPS_MIN);
-    size_t scratch_max = MIN(bytes_max * SCRATCH_EXPANSION, TPL_MEMORY_BYTES_MAX);
-    const struct tpl_limits limits = {.steps = steps_max,
-                                      .output_bytes = bytes_max,
-                                      .memory_bytes =
-                                          MIN(scratch_max, (size_t)steps_max * BYTES_PER_STEP)};
+    const struct tpl_limits limits = {
+        .steps = steps_max,
+        .output_bytes = room.output_bytes,
+        .memory_bytes = MIN(room.scratch_bytes, (size_t)steps_max * BYTES_PER_STEP)};
     struct tpl_run run = {.data = tpldata_value(data),
                           .mem = r->mem,
                           .context = &context,
@@ -129,7 +138,7 @@ static enum outcome execute(const struct rendering *r, const struct tpldata *dat
     arena_rewind(r->mem, mark);
     if (err->code != ERR_LIMIT)
         return OUTCOME_FAILED;
-    if (out.n > bytes_max)
+    if (out.n > room.output_bytes)
         return OUTCOME_LONG_OUTPUT;
     if (steps == steps_max)
         return OUTCOME_OUT_OF_STEPS;
@@ -137,16 +146,16 @@ static enum outcome execute(const struct rendering *r, const struct tpldata *dat
 }
 
 // Like execute, with the alerts that the rendering lists. It notes how many the output lacks.
-static enum outcome execute_listed(const struct rendering *r, size_t bytes_max, str *ret,
+static enum outcome execute_listed(const struct rendering *r, struct room room, str *ret,
                                    struct err *err)
 {
     if (r->listed_count == tpldata_whole(r->data)->alert_count)
-        return execute(r, r->data, bytes_max, ret, err);
+        return execute(r, r->data, room, ret, err);
     defer(arena_done) struct arena mem = {0};
     const struct tpldata data = tpldata_with_excerpt(r->data, r->listed_count, &mem);
     struct tpldata_excerpt *x = data.excerpt;
     x->base.skips_unlisted = r->is_abridged;
-    enum outcome outcome = execute(r, &data, bytes_max, ret, err);
+    enum outcome outcome = execute(r, &data, room, ret, err);
     // An abridged text may print its alerts in any way, such as from a variable.
     size_t shown_count = r->is_abridged ? x->listed_count : x->printed_count;
     // A title that only counts the resolved alerts in a loop lacks nothing, even if none is listed.
@@ -173,18 +182,33 @@ static bool may_more_memory_help(const struct rendering *r, enum outcome outcome
     return outcome == OUTCOME_OUT_OF_MEMORY || outcome == OUTCOME_OTHER_LIMIT;
 }
 
+// `first` is the outcome with less room.
+static enum outcome execute_again(const struct rendering *r, enum outcome first, struct room room,
+                                  str *ret, struct err *err)
+{
+    // Only the working memory grows at first. With more room for the output too, 5,000 alerts would
+    // be rendered into megabytes, of which a chat takes the first ten alerts.
+    if (first == OUTCOME_OUT_OF_MEMORY && r->opt.must_be_small) {
+        const struct room small_output = {NOTIFY_TEXT_SMALL_BYTES, room.scratch_bytes};
+        err_clear(err);
+        enum outcome outcome = execute_listed(r, small_output, ret, err);
+        if (outcome != OUTCOME_OTHER_LIMIT) // a function's result may need the larger limit
+            return outcome;
+    }
+    err_clear(err);
+    return execute_listed(r, room, ret, err);
+}
+
 // Renders with a limit of NOTIFY_TEXT_SMALL_BYTES, which nearly all texts fit. Only a text that
 // exceeds it is rendered again, with as high a limit as the memory budget allows.
 static enum outcome render_within_budget(const struct rendering *r, str *ret, struct err *err)
 {
-    enum outcome outcome = execute_listed(r, NOTIFY_TEXT_SMALL_BYTES, ret, err);
+    enum outcome outcome = execute_listed(r, room_for(NOTIFY_TEXT_SMALL_BYTES), ret, err);
     if (!may_more_memory_help(r, outcome))
         return outcome;
     size_t bytes_max = affordable_text_bytes(r->context->env->budget);
-    if (bytes_max > NOTIFY_TEXT_SMALL_BYTES) {
-        err_clear(err);
-        outcome = execute_listed(r, bytes_max, ret, err);
-    }
+    if (bytes_max > NOTIFY_TEXT_SMALL_BYTES)
+        outcome = execute_again(r, outcome, room_for(bytes_max), ret, err);
     if (may_more_memory_help(r, outcome) && bytes_max < TPL_OUTPUT_BYTES_MAX)
         err_wrap(err, "the memory budget has room for a text of %zu bytes", bytes_max);
     return outcome;

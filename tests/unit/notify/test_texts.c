@@ -128,6 +128,20 @@ static void a_large_group_keeps_its_template_and_is_not_rendered_whole(UNUSED vo
     attempt_rig_done(&r);
 }
 
+static void nor_is_it_if_the_template_first_runs_out_of_working_memory(UNUSED void **state)
+{
+    struct attempt_rig r;
+    init(&r);
+    attempt_rig_crowd(&r, 5000);
+    const struct texts t = texts_of(&r);
+    const str wasteful = S("{{ range .Alerts }}{{ $unused := printf `%900s` `` }}{{ printf `%-80s` "
+                           ".Status }}\n{{ end }}");
+    size_t used_before = r.mem.used_bytes;
+    assert_true(str_ends(text_main_fit(&t, "text", wasteful, &HUNDRED), S("4999 more alerts")));
+    assert_in_range(r.mem.used_bytes - used_before, 0, 1 << 20);
+    attempt_rig_done(&r);
+}
+
 static void one_that_is_too_long_alone_is_cut(void **state)
 {
     (void)state;
@@ -338,6 +352,7 @@ int test_texts(void)
         cmocka_unit_test(the_plain_form_has_an_end),
         cmocka_unit_test(whole_alerts_are_left_out),
         cmocka_unit_test(a_large_group_keeps_its_template_and_is_not_rendered_whole),
+        cmocka_unit_test(nor_is_it_if_the_template_first_runs_out_of_working_memory),
         cmocka_unit_test(one_that_is_too_long_alone_is_cut),
         cmocka_unit_test(a_plain_form_fits_too),
         cmocka_unit_test(a_text_without_room_counts_the_whole_group),
