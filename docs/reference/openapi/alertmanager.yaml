@@ -800,7 +800,7 @@ components:
       required: [kind, time]
       properties:
         kind: {type: string, enum: [firing, resolved, muted, acknowledgement, delivered, failed, silence, gap]}
-        time: {type: string, format: date-time, description: When Alertmanager saw it.}
+        time: {type: string, format: date-time, description: 'When Alertmanager saw it. For a failure, when its first attempt began.'}
         labels:
           type: object
           additionalProperties: {type: string}
