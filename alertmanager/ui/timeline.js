@@ -56,7 +56,7 @@ function reason({ role = "direct", cause = "" }) {
 /** @param {HistoryEvent} e */
 const notificationDetails = (e) => [
     joined([e.firing ? `${figure(e.firing)} firing` : "", e.resolved ? `${figure(e.resolved)} resolved` : ""], ", "),
-    e.unlisted && `${figure(e.unlisted)} of them only counted`, reason(e), e.integration, e.peer && "sent by " + e.peer];
+    e.unlisted ? `${figure(e.unlisted)} of them only counted` : "", reason(e), e.integration, e.peer && "sent by " + e.peer];
 
 /** @type {{ [kind: string]: (e: HistoryEvent) => Wording }} */
 const WORDINGS = {
