@@ -210,7 +210,8 @@ class EitherServer:
 
         proxy = mock_http.Server(Handler, ignores_errors=True)
         self.addCleanup(proxy.close)
-        exprs = {"Misspelt": FAST["Misspelt"], "Timed": "vector(1) and on() hour() > 24", "Gone": "absent(x) and on() hour() > 24"}
+        exprs = {"Misspelt": FAST["Misspelt"], "Timed": "vector(1) and on() hour() > 24",
+                 "Gone": "absent(x) and on() hour() > 24"}
         vmalert = self.world.vmalert("unfetched", one_group([{"alert": name, "expr": e} for name, e in exprs.items()]),
                                      proxy.address, [], flags=["-notifier.blackhole", "-group.maxStartDelay=1s"]).start()
         self.addCleanup(vmalert.stop)
