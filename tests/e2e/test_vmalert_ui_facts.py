@@ -179,43 +179,36 @@ class EitherServer:
         self.go_to_rule("Ratio7", vmalert)
         self.page.wait_text("too many series")
 
-    def test_no_match_finds_a_misspelt_operand_if_the_datasource_counts_the_series_of_the_other(self):
+    def start_with_series_fetched(self, count, exprs):
+        """Returns a vmalert whose datasource reports that count for each query, and the list of its queries for "No match"."""
         source, questions = self.source.address, []
 
         class Handler(mock_http.Handler):
             def do_POST(self):
                 questions.extend([urllib.parse.unquote(self.path)] if "label_replace" in self.path else [])
                 reply = request("POST", source, self.path, self.read_body())
-                self.respond(reply.status, json.dumps({**reply.json(), "stats": {"seriesFetched": "1"}}).encode())
+                self.respond(reply.status, json.dumps({**reply.json(), "stats": {"seriesFetched": str(count)}}).encode())
 
         proxy = mock_http.Server(Handler, ignores_errors=True)
         self.addCleanup(proxy.close)
-        exprs = {"Share": FAST["Share"], "Sound": "bytes / steady < 1", "Plain": "clock < 0"}
-        vmalert = self.world.vmalert("counted", one_group([{"alert": name, "expr": e} for name, e in exprs.items()]),
+        vmalert = self.world.vmalert(f"fetched-{count}", one_group([{"alert": name, "expr": e} for name, e in exprs.items()]),
                                      proxy.address, [], flags=["-notifier.blackhole", "-group.maxStartDelay=1s"]).start()
         self.addCleanup(vmalert.stop)
         wait_for("the evaluations", lambda: all("lastSeriesFetched" in self.rule(name, vmalert) for name in exprs))
+        return vmalert, questions
+
+    def test_no_match_finds_a_misspelt_operand_if_the_datasource_counts_the_series_of_the_other(self):
+        exprs = {"Share": FAST["Share"], "Sound": "bytes / steady < 1", "Plain": "clock < 0"}
+        vmalert, questions = self.start_with_series_fetched(1, exprs)
         self.go("groups?state=nomatch", vmalert)
         self.wait_total("no match", 1)
         self.assertEqual(self.texts(".rule b"), ["Share"])
         self.assertEqual([q for q in questions if "clock" in q], [])
 
     def test_no_match_spares_a_rule_that_needs_no_series(self):
-        source = self.source.address
-
-        class Handler(mock_http.Handler):
-            def do_POST(self):
-                reply = request("POST", source, self.path, self.read_body())
-                self.respond(reply.status, json.dumps({**reply.json(), "stats": {"seriesFetched": "0"}}).encode())
-
-        proxy = mock_http.Server(Handler, ignores_errors=True)
-        self.addCleanup(proxy.close)
         exprs = {"Misspelt": FAST["Misspelt"], "Timed": "vector(1) and on() hour() > 24",
                  "Gone": "absent(x) and on() hour() > 24"}
-        vmalert = self.world.vmalert("unfetched", one_group([{"alert": name, "expr": e} for name, e in exprs.items()]),
-                                     proxy.address, [], flags=["-notifier.blackhole", "-group.maxStartDelay=1s"]).start()
-        self.addCleanup(vmalert.stop)
-        wait_for("the evaluations", lambda: all("lastSeriesFetched" in self.rule(name, vmalert) for name in exprs))
+        vmalert, _ = self.start_with_series_fetched(0, exprs)
         self.go("groups?state=nomatch", vmalert)
         self.wait_total("no match", 1)
         self.assertEqual(self.texts(".rule b"), ["Misspelt"])
