@@ -99,8 +99,8 @@ static struct room room_for(size_t text_bytes)
     return (struct room){text_bytes, MIN(text_bytes * SCRATCH_EXPANSION, TPL_MEMORY_BYTES_MAX)};
 }
 
-// Runs the template, and charges the message for the work. A failure leaves nothing allocated in
-// the arena.
+// Runs the template, and subtracts the steps that it took from those that the message has left. A
+// failure leaves nothing allocated in the arena.
 static enum outcome execute(const struct rendering *r, const struct tpldata *data, struct room room,
                             str *ret, struct err *err)
 {

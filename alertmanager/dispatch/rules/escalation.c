@@ -298,7 +298,8 @@ mono_ns escalation_due_at(const struct group *g, const struct labels *labels)
         return add_saturated(since, g->route->wait);
 
     struct wait w = escalation_wait_of(g, labels);
-    // A peer that has just started runs no checks yet, but has loaded the alert's wait.
+    // The lead's wait of 10m begins at 10:00, and this peer restarts at 10:07. Until the cluster
+    // has settled, only the stored wait has that start. An estimate would announce 10:17.
     if (!pipeline_is_settled(g->dispatcher->opt.pipeline) && wait_is_running(&w))
         since = MIN(since, w.since);
     if (since == MONO_NEVER) // the wait has not begun, so its start is estimated
