@@ -174,6 +174,8 @@ bool outage_is_sent(struct acks *acks, const struct alert *a, const struct ledge
 // the past. It is far in the past if the group has no further page for the alert. Returns 0 if
 // no wait runs for it.
 time_ns group_due_at(const struct group *g, const struct labels *labels);
+// Returns whether a time interval has stopped muting the group, and no flush has followed yet.
+bool group_awaits_flush_after_interval(const struct group *g);
 
 // A page fails at 10:00, and an edit routes the alert to another receiver at 10:01. The first
 // receiver is still owed that page. This calls `visit` once for each integration that is owed such

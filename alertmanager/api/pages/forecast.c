@@ -34,18 +34,15 @@ static time_ns find_unmuted(const struct route *r, struct env *env, time_ns t)
     return TIME_MAX;
 }
 
-// A wait also depends on the alert's other routes, since a level that is muted is skipped.
-static bool does_any_interval_change(const struct route_list *routes, struct env *env,
-                                     time_ns until)
+// A wait also depends on the alert's other routes, since a level that is muted is skipped. Returns
+// the first change of any of their intervals, or `until` if none comes before that.
+static time_ns find_first_change(const struct route_list *routes, struct env *env, time_ns until)
 {
-    time_ns now = env_now(env);
-    if (sub_saturated(until, now) > MUTING_SOUGHT_MAX)
-        until = now + MUTING_SOUGHT_MAX;
-    for (size_t i = 0; i < routes->count; i++) {
-        if (next_change(routes->items[i], env, now, until) < until)
-            return true;
-    }
-    return false;
+    time_ns now = env_now(env), sought_until = MIN(until, now + MUTING_SOUGHT_MAX),
+            first = sought_until;
+    for (size_t i = 0; i < routes->count; i++)
+        first = next_change(routes->items[i], env, now, first);
+    return first < sought_until ? first : until;
 }
 
 // ---- silences and time intervals together ------------------------------------------------------
@@ -97,9 +94,13 @@ struct forecast forecast_wait(struct am *am, const struct group *live, const str
 
     defer(route_list_done) struct route_list routes = {0};
     route_match_with_fallbacks(am->runtime->config->route, a->labels, &routes);
-    time_ns at = find_unsuppressed(am, a, route, &routes, due_at);
-    bool may_be_later = at != due_at || silences_next_start(am->silences, a->labels) <= due_at ||
-                        does_any_interval_change(&routes, am->env, due_at);
+    time_ns change_at = find_first_change(&routes, am->env, due_at);
+    // The manager's mute interval ends at 08:00, and the page awaits the flush at 08:04. If the
+    // route of the person on call becomes active at 08:01, its page brings that flush forward.
+    time_ns earliest = group_awaits_flush_after_interval(live) ? change_at : due_at;
+    time_ns at = find_unsuppressed(am, a, route, &routes, earliest);
+    bool may_be_later = at != due_at || change_at < due_at ||
+                        silences_next_start(am->silences, a->labels) <= due_at;
     return (struct forecast){at, may_be_later};
 }
 

@@ -44,14 +44,18 @@ void waits_check_levels_above(const struct group *flushed)
     }
 }
 
+bool group_awaits_flush_after_interval(const struct group *g)
+{
+    return g->schedule.time_muting != TIME_UNMUTED &&
+           g->schedule.due[TICK_UNMUTE_LIMIT] != MONO_NEVER;
+}
+
 time_ns group_due_at(const struct group *g, const struct labels *labels)
 {
     mono_ns at = g->escalation ? escalation_due_at(g, labels) : fallback_page_at(g, labels);
     // The lead's wait is over at 07:50, in a time interval that mutes the lead until 08:00. The
     // page then waits for the group's next flush, at 08:03.
-    bool has_interval_ended =
-        g->schedule.time_muting != TIME_UNMUTED && g->schedule.due[TICK_UNMUTE_LIMIT] != MONO_NEVER;
-    if (has_interval_ended && at != TIME_MIN && at <= group_mono_now(g))
+    if (group_awaits_flush_after_interval(g) && at != TIME_MIN && at <= group_mono_now(g))
         at = unmute_flush_at(g);
     return at == MONO_NEVER ? 0 : add_saturated(at, env_epoch(g->dispatcher->opt.env));
 }
