@@ -174,10 +174,15 @@ static void describe_delivered(struct details *d)
 
 static void describe_failed(struct details *d)
 {
-    if (member(d->event, "deliveredAt"))
+    double omitted = json_number(member(d->event, "omitted"));
+    if (member(d->event, "deliveredAt")) {
         add_duration(d, "delivered after ", "time", "deliveredAt");
-    else // Without a response, the notification may still have arrived.
+    } else if (omitted > 0) {
+        buf_printf(begin_clause(d, "THE NEXT DELIVERY OMITTED "), "what this says about %.0f %s",
+                   omitted, omitted == 1 ? "alert" : "alerts");
+    } else { // Without a response, the notification may still have arrived.
         begin_clause(d, has_outcome(d, "no response") ? "DELIVERY UNKNOWN" : "NOT DELIVERED");
+    }
     describe_delivered(d);
     add_text(d, "error: ", "error");
 }

@@ -43,6 +43,8 @@ static void put_notified(struct buf *text, const struct decision *d)
     str reason = notify_reason_str(d->reason);
     buf_printf(text, "Notified (%.*s): ", STR(reason));
     put_alerts(text, d);
+    if (d->listed < d->firing + d->resolved)
+        buf_printf(text, "; the request listed only %u of them", d->listed);
     if (d->attempts > 1)
         buf_printf(text, "; it took %u attempts in this flush", d->attempts);
 }

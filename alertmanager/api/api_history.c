@@ -212,6 +212,16 @@ static void put_members(struct json_writer *w, const struct history_item *item,
     json_array_end(w);
 }
 
+static void put_next_delivery(struct json_writer *w, struct history_next_delivery next)
+{
+    if (next.omitted_count == 0) {
+        put_time(w, "deliveredAt", next.at);
+        return;
+    }
+    put_time(w, "nextDeliveryAt", next.at);
+    json_member_u64(w, "omitted", next.omitted_count);
+}
+
 static void put_item(struct json_writer *w, struct web_request *r, const struct history_item *item,
                      const struct place **places)
 {
@@ -230,7 +240,7 @@ static void put_item(struct json_writer *w, struct web_request *r, const struct 
         json_member_overlay(w, silences_find(r->am->silences, e.id));
     if (OTHER_TIME_KEYS[e.kind])
         put_time(w, OTHER_TIME_KEYS[e.kind], e.other_time);
-    put_time(w, "deliveredAt", item->delivered_at);
+    put_next_delivery(w, item->next_delivery);
     if (history_kind_is_of_alert(e.kind)) {
         json_member_fingerprint(w, "fingerprint", e.subject);
         put_place(w, places);

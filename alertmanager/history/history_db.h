@@ -168,9 +168,17 @@ uint64_t history_db_count_gaps(struct history_db *db, time_ns from, time_ns to);
 str history_db_labels(struct history_db *db, uint64_t fingerprint, struct arena *mem); // or empty
 // Returns those of the alert's latest episode, or nothing.
 str history_db_annotations(struct history_db *db, uint64_t fingerprint, struct arena *mem);
-// Returns when the destination accepted the notification that a HISTORY_FAILED event is about, or
-// 0.
-time_ns history_db_delivered_at(struct history_db *db, const struct history_event *failed);
+
+// The first notification of a group that an integration has accepted after a failure. It may lack
+// the failed one's news: if the page for alert A fails at 10:00 and A is silenced at 10:01, the
+// page for alert B at 10:05 does not list A.
+struct history_next_delivery {
+    time_ns at;             // 0: none is recorded
+    uint64_t omitted_count; // the alerts for which it lacks what the failed notification said
+};
+
+struct history_next_delivery history_db_next_delivery(struct history_db *db,
+                                                      const struct history_event *failed);
 
 // The version of the linked library, such as "3.40.1". Any thread may call it.
 const char *history_db_sqlite_version(void);

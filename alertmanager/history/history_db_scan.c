@@ -75,7 +75,7 @@ uint64_t history_db_count_gaps(struct history_db *db, time_ns from, time_ns to)
                         from, to));
 }
 
-time_ns history_db_delivered_at(struct history_db *db, const struct history_event *failed)
+static time_ns next_delivery_time(struct history_db *db, const struct history_event *failed)
 {
     time_ns from = MAX(failed->time, 0), found = 0;
     time_ns to = add_saturated(MIN(failed->other_time, db->now), RETRIED_WITHIN);
@@ -86,6 +86,18 @@ time_ns history_db_delivered_at(struct history_db *db, const struct history_even
                             " AND time BETWEEN ? AND ?",
                             day, (int64_t)failed->subject, failed->time, to));
     return found;
+}
+
+struct history_next_delivery history_db_next_delivery(struct history_db *db,
+                                                      const struct history_event *failed)
+{
+    time_ns at = next_delivery_time(db, failed);
+    if (!at)
+        return (struct history_next_delivery){0};
+    defer(arena_done) struct arena mem = {0};
+    const struct history_event delivered = history_db_event(
+        db, (struct history_position){at, (int64_t)failed->subject, HISTORY_DELIVERED}, &mem);
+    return (struct history_next_delivery){at, history_count_omitted(failed, &delivered)};
 }
 
 // ---- matching ----------------------------------------------------------------------------------

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/history/history_event.h"
 
+#include "base/core/containers/hash.h"
+#include "base/core/containers/map.h"
 #include "base/model/name_words.h"
 #include "base/model/severity.h"
 #include "base/text/codec/pb_writer.h"
@@ -286,4 +288,28 @@ bool history_members_next(str *members, struct history_member *ret)
     ret->is_resolved = cursor_u8(&c) & 1;
     *members = cursor_rest(&c);
     return !c.failed;
+}
+
+uint64_t history_count_omitted(const struct history_event *failed,
+                               const struct history_event *delivered)
+{
+    // A repeat has no changed alerts, and Tocsin up to 0.6 recorded their number only rarely. All
+    // alerts are then compared, but not their statuses, which a later flush may have updated.
+    bool has_changes = failed->changed_count > 0;
+    size_t listed_count = delivered->members.n / HISTORY_MEMBER_BYTES;
+    bool lists_all = listed_count == delivered->firing_count + delivered->resolved_count;
+    bool lists_all_changes = listed_count < HISTORY_MEMBERS_MAX;
+    if (!(has_changes ? lists_all_changes : lists_all))
+        return 0;
+
+    defer(map_done) struct map listed = {0};
+    struct history_member m;
+    for (str rest = delivered->members; history_members_next(&rest, &m);)
+        map_add(&listed, hash_mix(m.fingerprint, has_changes && m.is_resolved), &listed);
+    uint64_t omitted_count = 0, left = has_changes ? failed->changed_count : UINT64_MAX;
+    for (str rest = failed->members; left > 0 && history_members_next(&rest, &m); left--) {
+        uint64_t key = hash_mix(m.fingerprint, has_changes && m.is_resolved);
+        omitted_count += !map_find(&listed, key, map_eq_any, NULL);
+    }
+    return omitted_count;
 }

@@ -79,7 +79,7 @@ struct history_event {
     str annotations, generator_url;
     str receiver, integration, group_labels, error;
     str members;            // a notification's alerts, the changed ones first
-    uint64_t changed_count; // among the members; recorded only if their names differ
+    uint64_t changed_count; // among the members; DELIVERED has it only if their names differ
     uint64_t firing_count, resolved_count, attempts;
     uint64_t unlisted_count; // DELIVERED: the alerts that a shortened notification had no room for
     // FAILED: when the newest of the unnotified alerts that still fire began to fire. It is
@@ -155,3 +155,7 @@ struct history_member {
 
 void history_members_add(struct buf *members, struct history_member member);
 bool history_members_next(str *members, struct history_member *ret);
+// Returns for how many alerts `delivered` lacks what `failed` had to say. If an event has too many
+// alerts to list them all, the result is a lower limit.
+uint64_t history_count_omitted(const struct history_event *failed,
+                               const struct history_event *delivered);

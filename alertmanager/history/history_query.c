@@ -43,7 +43,7 @@ static bool add_to_page(struct history_scan *scan, struct history_db *db, struct
     history_scan_complete(db, &q->mem, e);
     item->event = *e;
     if (e->kind == HISTORY_FAILED)
-        item->delivered_at = history_db_delivered_at(db, e);
+        item->next_delivery = history_db_next_delivery(db, e);
     if (q->wants_places && history_kind_is_of_alert(e->kind))
         add_place(q, db, e->subject, e->labels);
     str members = e->members;

@@ -20,7 +20,7 @@
 
 struct history_item {
     struct history_event event;
-    time_ns delivered_at; // HISTORY_FAILED: when a later attempt succeeded; 0: none did
+    struct history_next_delivery next_delivery; // of a HISTORY_FAILED event
     // The labels of a notification's first alerts; empty: unknown.
     str member_labels[HISTORY_MEMBERS_SHOWN];
 };

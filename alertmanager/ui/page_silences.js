@@ -27,7 +27,7 @@ export function nextStep({ status: { state }, startsAt, endsAt }) {
         return state === "active" ? "No end" : "No further occurrence";
     }
     return [{ active: "Expires ", pending: "Starts ", expired: "Expired " }[state],
-        time.relative(Date.parse(state === "pending" ? startsAt : endsAt)),
+        (state === "expired" ? time.relative : time.coming)(Date.parse(state === "pending" ? startsAt : endsAt)),
         state === "pending" && Date.parse(endsAt) !== NO_END && [", ends ", time.at(Date.parse(endsAt))]];
 }
 

@@ -12,6 +12,7 @@ export const WEEKDAYS = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday",
 const NEAR_DAYS = ["yesterday", "today", "tomorrow"];
 const MONTHS = "january february march april may june july august september october november december".split(" ");
 const MORNING = 9 * HOUR; // of a coming day that is named without a time
+const JUST_NOW_MS = 2000;
 const LATEST = Date.UTC(2200, 0);
 const OFFSETS_SPAN = 3660 * DAY; // the longest range for which changes of the clocks are sent
 
@@ -121,8 +122,11 @@ export const clock = (moment) => element(moment, clockText(moment, true));
 export const since = (moment) => element(moment, age(now() - moment));
 /** "12 min ago", "in 3 h" @param {number} moment */
 export const relative = (moment) =>
-    element(moment, Math.abs(moment - now()) < 2000 ? "just now" : moment > now() ? "in " + age(moment - now())
+    element(moment, Math.abs(moment - now()) < JUST_NOW_MS ? "just now" : moment > now() ? "in " + age(moment - now())
         : age(now() - moment) + " ago");
+
+/** For something that has not happened yet, and so must not be "just now". @param {number} moment */
+export const coming = (moment) => (moment - now() < JUST_NOW_MS ? element(moment, "now") : relative(moment));
 
 // ---- reading: each gives NaN for what it does not understand ------------------------------------
 

@@ -58,6 +58,29 @@ const notificationDetails = (e) => [
     joined([e.firing ? `${figure(e.firing)} firing` : "", e.resolved ? `${figure(e.resolved)} resolved` : ""], ", "),
     e.unlisted ? `${figure(e.unlisted)} of them only counted` : "", reason(e), e.integration, e.peer && "sent by " + e.peer];
 
+/** @param {HistoryEvent} e */
+function failureTitle(e) {
+    if (e.deliveredAt) {
+        return "Delayed to ";
+    }
+    if (e.outcome === "no response") {
+        return "No response from ";
+    }
+    return e.nextDeliveryAt ? "Failed attempt to notify " : "Not delivered to ";
+}
+
+/** @param {HistoryEvent} e */
+function afterFailure(e) {
+    if (e.deliveredAt) {
+        return `delivered ${between(e.time, e.deliveredAt)} later`;
+    }
+    const next = e.nextDeliveryAt
+        ? `the next delivery, ${between(e.time, e.nextDeliveryAt)} later, omitted what this says about ${counted(e.omitted ?? 0, "alert")}`
+        : "no later delivery is recorded";
+    return joined([e.outcome === "permanent" && "not retried before the next flush", e.outcome === "no response" && "it may have arrived",
+        ["last attempt ", time.at(moment(e.lastAttemptAt ?? e.time))], next]);
+}
+
 /** @type {{ [kind: string]: (e: HistoryEvent) => Wording }} */
 const WORDINGS = {
     firing: (e) => ({ mark: severityOf(e), title: "Firing", details: [e.annotations?.summary, episodeOutcome(e)] }),
@@ -70,12 +93,8 @@ const WORDINGS = {
             e.timeIntervals && `for ${e.receiver} because of the time interval ${e.timeIntervals}`] }),
     delivered: (e) => ({ mark: "good", title: (e.outcome === "not sent" ? "Would be sent to " : "Delivered to ") + e.receiver,
         details: [...notificationDetails(e), (e.attempts ?? 1) > 1 && `${e.attempts} attempts in its last flush`] }),
-    failed: (e) => ({ mark: e.deliveredAt ? "warning" : "critical",
-        title: (e.deliveredAt ? "Delayed to " : e.outcome === "no response" ? "No response from " : "Not delivered to ") + e.receiver,
-        details: notificationDetails(e),
-        note: [h("span.error", null, e.error), " · ", e.deliveredAt ? `delivered ${between(e.time, e.deliveredAt)} later` : joined([
-            e.outcome === "permanent" && "not retried before the next flush", e.outcome === "no response" && "it may have arrived",
-            ["last attempt ", time.at(moment(e.lastAttemptAt ?? e.time))], "no later delivery is recorded"])] }),
+    failed: (e) => ({ mark: e.deliveredAt ? "warning" : "critical", title: failureTitle(e) + e.receiver,
+        details: notificationDetails(e), note: [h("span.error", null, e.error), " · ", afterFailure(e)] }),
     acknowledgement: (e) => ({ mark: "acknowledged", title: [e.outcome === "undone" ? "Unacknowledged " : "Acknowledged ", by(e)],
         details: [until(e)], note: e.comment && linked(e.comment) }),
     silence: (e) => ({ mark: "held", note: e.comment && linked(e.comment),
@@ -149,7 +168,7 @@ export function foldRuns(events) {
     const runs = [];
     events.forEach((e, i) => {
         const key = JSON.stringify([e.kind, e.kind === "firing" || e.outcome, e.cause, e.labels?.alertname, e.receiver, e.integration,
-            e.role, severityOf(e), author(e), Boolean(e.deliveredAt), e.kind === "gap" && i]);
+            e.role, severityOf(e), author(e), Boolean(e.deliveredAt), Boolean(e.nextDeliveryAt), e.kind === "gap" && i]);
         const run = open.get(key) ?? [], last = run.at(-1);
         runs[i] = last && (last === events[i - 1] || moment(last.time) - moment(e.time) <= RUN_GAP_MS) ? run : [];
         runs[i].push(e);

@@ -395,7 +395,8 @@ void am_history_attempt(struct am *am, const struct attempt_report *report)
     struct buf members = {.mem = mem};
     add_members(am, &e, &members, report->alerts, ROLE_NEW_FIRING, ROLE_NEW_RESOLVED,
                 HISTORY_MEMBERS_MAX);
-    e.changed_count = has_mixed_names(&e) ? members.n / HISTORY_MEMBER_BYTES : 0;
+    if (kind == HISTORY_FAILED || has_mixed_names(&e)) // nothing reads the count of other events
+        e.changed_count = members.n / HISTORY_MEMBER_BYTES;
     add_members(am, &e, &members, report->alerts, ROLE_FIRING, ROLE_RESOLVED,
                 UNCHANGED_MEMBERS_MAX);
     e.members = buf_str(&members);

@@ -44,6 +44,7 @@ struct decision {
     enum notify_reason reason; // for NOTIFIED and FAILED
     uint32_t firing, resolved; // alert counts; of a peer's notification only `firing` is known
     uint32_t attempts;         // NOTIFIED: the number of attempts
+    uint32_t listed;           // NOTIFIED: the alerts that the accepted request had room for
     uint32_t turn;             // WAITS_FOR_TURN: this peer's position
     uint32_t times;            // the number of consecutive decisions merged into this one
     uint32_t acknowledged;     // acknowledged alerts

@@ -164,7 +164,8 @@ static struct decision decision_of(const struct delivery *d, enum decision_kind 
                             .reason = plan->reason,
                             .firing = (uint32_t)plan_firing_count(plan),
                             .resolved = (uint32_t)plan_resolved_count(plan),
-                            .attempts = d->retries.count};
+                            .attempts = d->retries.count,
+                            .listed = (uint32_t)d->attempt.alert_count};
     memcpy(what.muted, d->attempt.alerts.muted_by, sizeof(what.muted));
     return what;
 }

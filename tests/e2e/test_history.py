@@ -13,7 +13,7 @@ import unittest
 
 from hanging_disk import HangingDisk
 from harness import STALL_SECONDS, alert, am_config, request, rfc3339, under_load, wait_for
-from on_call import FIRST_PEER_SENDS, FLAGS, OnCall
+from on_call import FIRST_PEER_SENDS, FLAGS, OnCall, hosts
 
 SQL = "x'); DROP TABLE events; -- <b>\"é"
 
@@ -90,6 +90,49 @@ class History(OnCall):
         for query in {"receiver": "team"}, {"filter": "receiver=team"}:
             of_team, = self.history(am, "/summary", **query)["alerts"]
             self.assertEqual((of_team["pages"], of_team.get("episodes")), (1, None))
+
+    def fail_once(self, am, change):
+        self.sink.answers["/hook/team"] = 503
+        change()
+        wait_for("a failure", lambda: self.events(am, kind="failed"))
+
+    def next_delivery(self, am):
+        def found():
+            failed = self.events(am, kind="failed")[0]
+            return {key: failed[key] for key in ("deliveredAt", "nextDeliveryAt", "omitted") if key in failed}
+        return wait_for("the next delivery", found)
+
+    def test_page_for_another_alert_does_not_deliver_a_failed_one(self):
+        am = self.single(self.quiet_config())
+        self.fail_once(am, lambda: self.fire(am, "h1"))
+        self.silence(am, "h1")
+        self.sink.answers["/hook/team"] = lambda message: 503 if "h1" in hosts(message) else 200
+        self.fire(am, "h2")
+        self.assertEqual(self.next_delivery(am), {"nextDeliveryAt": self.events(am, kind="delivered")[0]["time"], "omitted": 1})
+
+    def test_return_of_an_alert_does_not_deliver_its_failed_resolution(self):
+        am = self.single(self.quiet_config())
+        self.fire(am, "h1")
+        self.expect_kinds([am], ["delivered"], receiver="team")
+        self.fail_once(am, lambda: self.resolve(am, "h1"))
+        self.sink.answers["/hook/team"] = lambda message: 200 if message.body["status"] == "firing" else 503
+        self.fire(am, "h1")
+        self.assertEqual(self.next_delivery(am)["omitted"], 1)
+
+    def test_late_page_of_a_resolved_alert_delivers_the_failed_one(self):
+        am = self.single(self.quiet_config())
+        self.fail_once(am, lambda: self.fire(am, "h1"))
+        self.resolve(am, "h1")
+        self.sink.answers.clear()
+        self.assertEqual(list(self.next_delivery(am)), ["deliveredAt"])
+
+    def test_reduced_message_is_not_taken_for_the_whole(self):
+        am = self.single(self.quiet_config())
+        self.sink.answers["/hook/team"] = lambda message: 400 if "h2" in hosts(message) else 200
+        self.fire(am, "h1", "h2")
+        wait_for("a failure", lambda: self.events(am, kind="failed"))
+        self.assertEqual(self.next_delivery(am)["omitted"], 1)
+        self.assertIn("2 firing; the request listed only 1 of them", am.get("/api/v2/decisions").text)
 
     def test_two_routes_with_one_receiver_have_a_page_each(self):
         am = self.single(f"""

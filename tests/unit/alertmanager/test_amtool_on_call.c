@@ -154,6 +154,7 @@ static void pages_become_one_line_per_event(void **state)
                             "\"since\":\"2026-03-01T02:50:00Z\",\"peer\":\"a\",\"lost\":7"))},
         {200,
          PAGE_OF(EVENT("failed", "02:40:00", PAGER "\"error\":\"400\",\"outcome\":\"permanent\""))},
+        {200, PAGE_OF(EVENT("failed", "02:35:00", PAGER "\"omitted\":1"))},
         {200,
          PAGE_OF(EVENT("failed", "02:30:00", PAGER "\"deliveredAt\":\"2026-03-01T02:31:05Z\""))},
         {200, PAGE_OF(EVENT("muted", "02:20:00",
@@ -166,24 +167,26 @@ static void pages_become_one_line_per_event(void **state)
     };
     struct tool_world *w = *state;
     w->data = REPLIES;
-    assert_true(tool_run_line(w, TO "history " RANGE "--limit=5 --kind=firing,muted,failed Disk"));
+    assert_true(tool_run_line(w, TO "history " RANGE "--limit=6 --kind=firing,muted,failed Disk"));
     check_streams(
         w,
         "Time      Event   Receiver          Details\n"
         "02:10:00  firing                    Disk{host=\"a\\x1b[31m\\n\"}: no end is recorded\n"
         "02:20:00  muted                     inhibition; by Down\n"
         "02:30:00  failed  pager/webhook[0]  delivered after 1m5s; 1 firing\n"
+        "02:35:00  failed  pager/webhook[0]  THE NEXT DELIVERY OMITTED what this says about 1 "
+        "alert; 1 firing\n"
         "02:40:00  failed  pager/webhook[0]  NOT DELIVERED; 1 firing; error: 400\n"
         "03:00:00  gap                       events may be missing since 02:50:00; peer a; 7 "
         "lost\n",
-        "Warning: older events are not shown; --limit is 5.\n"
+        "Warning: older events are not shown; --limit is 6.\n"
         "Warning: this range has 1 gap in which events may have been lost.\n"
         "Warning: the history does not keep events from before 02:05:00.\n"
         "Warning: recent events are missing, because the history cannot be written: disk full\n");
     check_str(param(w, 0, "cursor"), S(""));
-    check_str(param(w, 4, "cursor"), S("more"));
-    check_str(param(w, 4, "limit"), S("1"));
-    check_str(param(w, 4, "filter"), S("alertname=\"Disk\""));
+    check_str(param(w, 5, "cursor"), S("more"));
+    check_str(param(w, 5, "limit"), S("1"));
+    check_str(param(w, 5, "filter"), S("alertname=\"Disk\""));
 }
 
 static void the_range_is_the_day_before_its_end(void **state)

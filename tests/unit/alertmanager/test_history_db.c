@@ -430,7 +430,7 @@ static void a_failure_finds_its_delivery_days_later_until_that_is_pruned(UNUSED 
     for (int64_t month = 0; month < 2; month++) {
         history_db_begin(p.db, NOW + month * DUR_DAYS(30));
         assert_false(history_db_prune(p.db));
-        assert_int_equal(history_db_delivered_at(p.db, &failed), month == 0 ? delivered_at : 0);
+        assert_int_equal(history_db_next_delivery(p.db, &failed).at, month == 0 ? delivered_at : 0);
         end_use(&p);
     }
     peer_done(&p);
