@@ -69,6 +69,19 @@ static void note_range_function(void *owner, const struct mql_expr *e, const str
                                         "smooth_exponential start end");
 }
 
+static void note_filter(void *owner, const struct mql_expr *e, UNUSED const struct mql_modifier *m)
+{
+    bool *is_found = owner;
+    if (e && e->kind == MQL_BINARY) {
+        enum mql_op op = e->binary.op;
+        *is_found |= mql_op_is_comparison(op) && !e->binary.is_bool;
+        *is_found |=
+            op == MQL_OP_AND || op == MQL_OP_UNLESS || op == MQL_OP_IF || op == MQL_OP_IFNOT;
+    } else if (e && e->kind == MQL_AGGREGATE && e->call.func) {
+        *is_found |= str_test_words(e->call.func->name, str_starts, "topk bottomk limitk outliers");
+    }
+}
+
 static bool make_query(str expr, typeof(condition_of_alert) *read_condition, struct arena *mem,
                        struct graph_query *ret, struct err *err)
 {
@@ -83,6 +96,7 @@ static bool make_query(str expr, typeof(condition_of_alert) *read_condition, str
     ret->is_low_bad = is_lower_bound(c->with_series.node ? &c->with_series : c->thresholds);
     ret->other_side = find_other_side(c, ret->is_low_bad);
     mql_visit(root, note_range_function, &ret->depends_on_range);
+    mql_visit(c->operand, note_filter, &ret->has_filter);
     if (c->with_series.node) {
         ret->limit = threshold_operand_text(expr, c->with_series.limit, mem);
         ret->all.limits = limits_of(&c->with_series, operand, ret->limit, mem);

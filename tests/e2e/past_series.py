@@ -14,6 +14,7 @@ from harness import PACKAGED, Process, free_port, request, wait_for
 PROMETHEUS = PACKAGED + "/prometheus"
 NOW = int(time.time()) // 60 * 60
 MINUTE, HOUR = 60, 3600
+STALE = struct.unpack("<d", struct.pack("<Q", 0x7FF0000000000002))[0]  # the value that ends a series
 
 
 def samples_of(first, last, value):

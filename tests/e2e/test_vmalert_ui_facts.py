@@ -4,6 +4,7 @@
 import json
 import os
 import signal
+import socket
 import threading
 import time
 import unittest
@@ -13,9 +14,10 @@ import browser
 import mock_http
 from harness import Vmalert, am_config, holds, request, wait_for
 from night import PageTest
-from past_series import HOUR, MINUTE, NOW, PROMETHEUS, prometheus_with, victoria_metrics_with, write_now
+from past_series import HOUR, MINUTE, NOW, PROMETHEUS, STALE, prometheus_with, victoria_metrics_with, write_now
 
 PICTURES = os.environ.get("TOCSIN_PICTURES")  # a directory for screenshots
+FLAGS = ["-notifier.blackhole", "-rule.evalDelay=0s", "-group.maxStartDelay=1s"]
 
 
 def series(name, value, first=2 * HOUR, last=-20 * MINUTE, **labels):
@@ -47,7 +49,8 @@ SHAPES = [{"alert": "Spike", "expr": "spike > 100"}, {"alert": "Swing", "expr": 
           {"alert": "Renamed", "expr": "node_temp > 70", "labels": {"instance": "", "node": "{{ $labels.instance }}"}},
           {"alert": "Exported", "expr": "pod_temp > 70", "labels": {"pod": "{{ $labels.exported_pod }}"}},
           {"alert": "Nested", "expr": "nested > 90"}, {"alert": "Infinite", "expr": "steady / 0 > 1 and steady / 0 > 2"},
-          {"alert": "Vanishing", "expr": "(vanishing != 0) + 0 > 50"}, {"alert": "Bool", "expr": "steady > bool 5"},
+          {"alert": "Vanishing", "expr": "vanishing > 50"}, {"alert": "TargetDown", "expr": "count(target_up == 0) > 0"},
+          {"alert": "Bool", "expr": "steady > bool 5"},
           {"alert": "OverQuota", "expr": "used > quota"},
           {"alert": "Joined", "expr": "(used > 90) * on (instance) group_left (nodename) info",
            "annotations": {"summary": "The disk of {{ $labels.nodename }} fills up"}}]
@@ -130,8 +133,7 @@ class EitherServer:
 
     @classmethod
     def start(cls, name, text, **options):
-        flags = ["-notifier.blackhole", "-rule.evalDelay=0s", "-group.maxStartDelay=1s"]
-        return cls.world.vmalert(name, text, cls.source.address, [], flags=flags, **options).start()
+        return cls.world.vmalert(name, text, cls.source.address, [], flags=FLAGS, **options).start()
 
     def periods(self, state):
         """Each as its two ends, in shares of the plot's width."""
@@ -147,7 +149,7 @@ class EitherServer:
         self.page.wait_text("such as one side of")
         self.check_looks("nomatch")
         self.go_to_rule("Misspelt")
-        self.page.wait_text("the expression needs matches no series")
+        self.page.wait_text("the expression needs has matched no series")
         self.assertIn("normal for a series that exists only at times", self.page.text(".verdict"))
         self.assertEqual(self.texts(".verdict[data-kind=good]"), [])
         self.go_to_rule("Quiet")
@@ -180,26 +182,26 @@ class EitherServer:
         self.page.wait_text("too many series")
 
     def start_with_series_fetched(self, count, exprs):
-        """Returns a vmalert whose datasource reports that count for each query, and the list of its queries for "No match"."""
+        """Returns a vmalert whose datasource reports count() for each query, and the list of its queries for "No match"."""
         source, questions = self.source.address, []
 
         class Handler(mock_http.Handler):
             def do_POST(self):
                 questions.extend([urllib.parse.unquote(self.path)] if "label_replace" in self.path else [])
                 reply = request("POST", source, self.path, self.read_body())
-                self.respond(reply.status, json.dumps({**reply.json(), "stats": {"seriesFetched": str(count)}}).encode())
+                self.respond(reply.status, json.dumps({**reply.json(), "stats": {"seriesFetched": str(count())}}).encode())
 
         proxy = mock_http.Server(Handler, ignores_errors=True)
         self.addCleanup(proxy.close)
-        vmalert = self.world.vmalert(f"fetched-{count}", one_group([{"alert": name, "expr": e} for name, e in exprs.items()]),
-                                     proxy.address, [], flags=["-notifier.blackhole", "-group.maxStartDelay=1s"]).start()
+        vmalert = self.world.vmalert(self._testMethodName, one_group([{"alert": name, "expr": e} for name, e in exprs.items()]),
+                                     proxy.address, [], flags=FLAGS).start()
         self.addCleanup(vmalert.stop)
         wait_for("the evaluations", lambda: all("lastSeriesFetched" in self.rule(name, vmalert) for name in exprs))
         return vmalert, questions
 
     def test_no_match_finds_a_misspelt_operand_if_the_datasource_counts_the_series_of_the_other(self):
         exprs = {"Share": FAST["Share"], "Sound": "bytes / steady < 1", "Plain": "clock < 0"}
-        vmalert, questions = self.start_with_series_fetched(1, exprs)
+        vmalert, questions = self.start_with_series_fetched(lambda: 1, exprs)
         self.go("groups?state=nomatch", vmalert)
         self.wait_total("no match", 1)
         self.assertEqual(self.texts(".rule b"), ["Share"])
@@ -208,10 +210,22 @@ class EitherServer:
     def test_no_match_spares_a_rule_that_needs_no_series(self):
         exprs = {"Misspelt": FAST["Misspelt"], "Timed": "vector(1) and on() hour() > 24",
                  "Gone": "absent(x) and on() hour() > 24"}
-        vmalert, _ = self.start_with_series_fetched(0, exprs)
+        vmalert, _ = self.start_with_series_fetched(lambda: 0, exprs)
         self.go("groups?state=nomatch", vmalert)
         self.wait_total("no match", 1)
         self.assertEqual(self.texts(".rule b"), ["Misspelt"])
+
+    def test_no_match_ends_when_the_datasource_counts_a_series(self):
+        """The page's clock stands still, so the question that it repeats every minute never comes."""
+        fetched = 0
+        vmalert, _ = self.start_with_series_fetched(lambda: fetched, {"Repaired": "repaired > 90"})
+        self.go("groups", vmalert)
+        self.wait_total("no match", 1)
+        self.page.evaluate("Date.now = ((now) => () => now)(Date.now())")
+        write_now(self.source, {"__name__": "repaired"}, 1)
+        wait_for("the sample", lambda: "repaired" in request("GET", self.source.address, "/api/v1/query?query=repaired").text)
+        fetched = 1
+        self.wait_total("no match", 0)
 
     def test_a_rule_that_has_never_fired_is_not_painted_red(self):
         self.alert("Patient")
@@ -267,15 +281,23 @@ class EitherServer:
         self.check_looks("resolved")
 
     def test_an_alert_whose_series_has_vanished_is_not_green(self) -> None:
-        """The rule filters out the value 0, so that the test need not wait for the series to become stale."""
         for host in "a", "b":
             write_now(self.source, {"__name__": "vanishing", "host": host}, 99 if host == "a" else 10)
         alert = self.alert("Vanishing", self.shapes)
-        write_now(self.source, {"__name__": "vanishing", "host": "a"}, 0)
+        write_now(self.source, {"__name__": "vanishing", "host": "a"}, STALE)
         wait_for("the resolution", lambda: not self.rule("Vanishing", self.shapes).get("alerts"))
         self.go_to_alert(alert, self.shapes)
         self.page.wait_text("Its series has no data")
         self.assertEqual(self.texts(".verdict[data-kind=good]"), [])
+
+    def test_a_recovery_that_empties_a_filter_is_green(self) -> None:
+        write_now(self.source, {"__name__": "target_up"}, 0)
+        alert = self.alert("TargetDown", self.shapes)
+        write_now(self.source, {"__name__": "target_up"}, 1)
+        wait_for("the resolution", lambda: not self.rule("TargetDown", self.shapes).get("alerts"))
+        self.go_to_alert(alert, self.shapes)
+        self.page.wait("document.querySelector('.verdict[data-kind=good]')")
+        self.assertNotIn("has no data", self.page.text())
 
     def test_an_alert_is_not_shown_with_one_that_has_more_labels(self) -> None:
         self.alert("Nested", self.shapes)
@@ -377,12 +399,13 @@ class AgainstPrometheus(EitherServer, Pages):
             self.page.wait_text("now has staedy > 90")
             self.check_looks("edited-rule")
             self.page.click("Firing in g")
-            self.page.wait_text("the expression needs matches no series")
+            self.page.wait_text("the expression needs has matched no series")
         wait_for("the alert's end", lambda: not self.rule("Firing", vmalert).get("alerts"))
         self.go_to_alert(alert, vmalert)
         self.page.wait_text("Its rule now matches no series")
         self.assertIn("This alert ended when its rule was edited", self.page.text())
         self.assertEqual(self.texts(".verdict[data-kind=good]"), [])
+        self.page.wait_text("returns no series with this alert's labels")
         self.check_looks("edited-alert")
 
     def test_a_failing_rule_shows_its_cause_also_after_a_reload(self) -> None:
@@ -610,6 +633,18 @@ class AgainstPrometheus(EitherServer, Pages):
         peers[2].start()
         self.go("notifiers", vmalert)
         self.page.wait(ticks % 3)
+
+    def test_a_hanging_notifier_fails_without_a_break(self) -> None:
+        hanging = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        vmalert = self.world.vmalert("hanging", one_group([{"alert": "Firing", "expr": "steady > 90"}], "200ms"),
+                                     self.source.address, [f"127.0.0.1:{hanging.getsockname()[1]}"],
+                                     flags=["-notifier.restoreAlerts=false", "-notifier.sendTimeout=2s"]).start()
+        self.addCleanup(vmalert.kill)
+
+        def is_failing() -> bool:
+            return '"health":"err"' in vmalert.get("/api/v1/notifiers?check=true").text
+        wait_for("the timeout", lambda: "deadline exceeded" in vmalert.get("/api/v1/notifiers").text)
+        holds("the failure", is_failing, 1.5)
 
     def test_one_tenant_does_not_hide_the_failure_of_another(self):
         class Handler(mock_http.Handler):

@@ -61,7 +61,7 @@ struct notifier_contact {
     // Unlike last_error, this stays when a request with other notifier_headers succeeds.
     char *send_error;          // heap, or NULL
     const void *failed_tenant; // the struct notifier_tenant of send_error; only compared
-    mono_ns retried_by;        // by then, the failed alerts are sent again if they still exist
+    mono_ns retried_by;        // by then, a retry has ended if the failed alerts still exist
 
     struct http_call *check; // the running check, or NULL
     struct env *env;         // of `check`

@@ -349,8 +349,8 @@ void notifier_tenant_note_failure(struct notifier_tenant *tenant, const struct g
     mem_free(n->contact.send_error);
     n->contact.send_error = mem_dup(err_str(err));
     n->contact.failed_tenant = tenant;
-    n->contact.retried_by =
-        MAX(n->contact.retried_by, add_saturated(env_mono(env), mul_saturated(group->interval, 2)));
+    dur_ns retry_ends_in = add_saturated(mul_saturated(group->interval, 2), n->opt.timeout);
+    n->contact.retried_by = MAX(n->contact.retried_by, add_saturated(env_mono(env), retry_ends_in));
     if (is_first)
         tenant->failing_since = env_now(env);
     if (!complaint_raise_every(&tenant->failure_complaint, env_mono(env), TENANT_LOG_INTERVAL))

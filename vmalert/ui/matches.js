@@ -30,7 +30,7 @@ export const viewMatchError = (error) => error && h("p.warning", null, "It is no
 export class Matches {
     /** @type {Map<string, string>} */ states = new Map(); // from the responses
     /** @type {Map<string, string | undefined>} */ errors = new Map(); // why a state is unknown
-    /** @type {Set<string>} */ asked = new Set();
+    /** @type {Map<string, Rule>} */ asked = new Map(); // each rule as it was then
     isLoading = false;
     dueAt = 0;
 
@@ -53,7 +53,7 @@ export class Matches {
     async ask(rules) {
         const began = Date.now();
         let failure;
-        rules.forEach((r) => this.asked.add(keyOf(r)));
+        rules.forEach((r) => this.asked.set(keyOf(r), r));
         const found = await api.matches(rules[0].group_id).catch((problem) => { failure = problem.message; });
         // A failure does not put in doubt what the datasource has reported with an evaluation.
         for (const r of rules.filter((rule) => found || !rule.lastSeriesFetched)) {
@@ -65,9 +65,11 @@ export class Matches {
     }
 
     /** Suppose that a rule matches nothing at 10:00:00, fires at 10:00:10 and resolves at 10:00:20. The "no match" of
-     * 10:00:00 must not be shown again at 10:00:20. @param {Rule[]} rules */
+     * 10:00:00 must not be shown again at 10:00:20. It is also outdated once the datasource counts a first series.
+     * @param {Rule[]} rules */
     forgetDisproved(rules) {
-        for (const key of rules.filter((r) => r.lastSamples > 0).map(keyOf)) {
+        const hasFirstSeries = (/** @type {Rule} */ r) => r.lastSeriesFetched && this.asked.get(keyOf(r))?.lastSeriesFetched === 0;
+        for (const key of rules.filter((r) => r.lastSamples > 0 || hasFirstSeries(r)).map(keyOf)) {
             if (this.states.get(key) === "nomatch") {
                 this.states.delete(key);
                 this.asked.delete(key);

@@ -16,7 +16,7 @@ export const STATES = {
     unhealthy: { kind: "warning", name: "unhealthy", meaning: "The last evaluation failed, or the next one is overdue" },
     unstored: { kind: "warning", name: "not stored", meaning: "Remote write is failing" },
     pending: { kind: "info", name: "pending", meaning: "Pending until the condition has held for long enough" },
-    nomatch: { kind: "other", name: "no match", meaning: "A selector that the expression needs matches no series at present" },
+    nomatch: { kind: "other", name: "no match", meaning: "A selector that the expression needs has matched no series at the last check" },
     incomplete: { kind: "warning", name: "with incomplete data", meaning: "The datasource may lack some of the data" },
     findings: { kind: "warning", name: "with findings", meaning: "The rule may not work as intended" },
     unknown: { kind: "other", name: "match unknown", meaning: "No result. It is not known whether the expression matches any series" },

@@ -159,6 +159,8 @@ static void put_head(struct graph *g, const struct subject *s, const struct thre
         json_member_bool(w, "has_other_conditions", true);
     if (g->queries.depends_on_range)
         json_member_bool(w, "depends_on_range", true);
+    if (g->queries.has_filter)
+        json_member_bool(w, "has_filter", true);
     if (c->with_series.node) {
         json_member_object(w, "limit");
         json_member_str(w, "op", mql_op_text(c->with_series.op));

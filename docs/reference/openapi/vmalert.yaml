@@ -575,6 +575,7 @@ components:
         now: {type: number, description: 'The end of the range, and the time of `latest`, `total` and `matching_now`.'}
         of_one_alert: {type: boolean, description: False for a rule.}
         depends_on_range: {type: boolean, description: 'Present and true if the rule has a function that works on the whole range of a query, such as running_sum.'}
+        has_filter: {type: boolean, description: 'Present and true if the plotted expression drops series, as `count(up == 0)` does.'}
         series_labels: {type: object, additionalProperties: {type: string}, description: 'For an alert, the labels of its series in the result of the rule. `values` may also have series with further labels.'}
         has_other_conditions: {type: boolean, description: 'Present and true if the result also depends on a part of the expression that is neither plotted nor a threshold or limit.'}
         step: {type: number}
