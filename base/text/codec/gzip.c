@@ -9,7 +9,9 @@
 
 #define WITH_GZIP_HEADER 16 // added to windowBits to select the gzip format
 #define FASTEST_LEVEL    1
-#define MEMORY_LEVEL     8 // zlib's default
+// zlib walks its whole hash table after every 32 KiB. A quarter of the default size saves a sixth
+// of the time, and compresses metrics as well.
+#define MEMORY_LEVEL 6
 
 struct gzip {
     z_stream z;
@@ -63,7 +65,7 @@ void gzip_free(struct gzip *g)
 
 void gzip_put(struct gzip *g, str piece, bool is_last, struct buf *out)
 {
-    Bytef room[8192];
+    UNZEROED Bytef room[8192];
     assert(piece.n <= BUF_BYTES_MAX);
     g->z.next_in = (const Bytef *)piece.p;
     g->z.avail_in = (uInt)piece.n;
