@@ -25,8 +25,9 @@
 #define BATCH_QUEUE_SHARE  8
 #define BACKLOG_EVENTS_MIN 10000
 
-#define RECENT_EPISODES   16384
-#define SAME_START_WITHIN DUR_SECONDS(1)
+#define RECENT_EPISODES     16384
+#define SAME_START_WITHIN   DUR_SECONDS(1)
+#define WAITING_QUEUE_SHARE 4 // episodes that wait for the peers may fill this part of their queue
 
 enum history_state { HISTORY_OPEN, HISTORY_DRAINING, HISTORY_CLOSING, HISTORY_CLOSED };
 
@@ -37,6 +38,7 @@ struct episode_entry {
 
 struct episode_chunk {
     struct list node;
+    mono_ns waits_until; // for the peers' start times; see has_due_episodes
     size_t count;
     struct episode_entry items[CHUNK_EPISODES];
 };
@@ -243,6 +245,14 @@ static void drop_excess(void *owner)
     }
 }
 
+static struct episode_chunk *episode_chunk_new(const struct history *h)
+{
+    struct episode_chunk *chunk = mem_new(struct episode_chunk);
+    bool has_peers = h->opt.has_peers && h->opt.has_peers(h->opt.owner);
+    chunk->waits_until = has_peers ? env_mono(h->opt.env) + SAME_START_WITHIN : TIME_MIN;
+    return chunk;
+}
+
 void history_put_episode(struct history *h, struct alert *a, struct alert_episode episode,
                          size_t store_size)
 {
@@ -253,7 +263,7 @@ void history_put_episode(struct history *h, struct alert *a, struct alert_episod
         return;
     if (list_is_empty(&h->episodes) ||
         list_item(h->episodes.prev, struct episode_chunk, node)->count == CHUNK_EPISODES)
-        list_append(&h->episodes, &mem_new(struct episode_chunk)->node);
+        list_append(&h->episodes, &episode_chunk_new(h)->node);
     struct episode_chunk *chunk = list_item(h->episodes.prev, struct episode_chunk, node);
     *recent_slot(h, a) = &chunk->items[chunk->count];
     chunk->items[chunk->count++] = (struct episode_entry){alert_ref(a), episode};
@@ -322,11 +332,29 @@ static struct event_chunk *take_batch(struct history *h)
     return batch;
 }
 
+// In a storm, each peer gets an alert at another time, and the peers' copies lag behind. Rows
+// that were written before those copies have come would all have to be exchanged and rewritten.
+static bool has_due_episodes(const struct history *h)
+{
+    if (list_is_empty(&h->episodes))
+        return false;
+    if (h->episode_count * EPISODE_BYTES >= queue_bytes_max(h) / WAITING_QUEUE_SHARE)
+        return true;
+    const struct episode_chunk *oldest = list_item(h->episodes.next, struct episode_chunk, node);
+    return oldest->waits_until <= env_mono(h->opt.env);
+}
+
+static void stop_waiting_for_peers(struct history *h)
+{
+    list_each (node, &h->episodes)
+        list_item(node, struct episode_chunk, node)->waits_until = TIME_MIN;
+}
+
 static bool can_add_episodes(const struct history *h)
 {
     uint64_t bytes_max =
         CLAMP(queue_bytes_max(h) / BATCH_QUEUE_SHARE, CHUNK_BYTES, BATCH_BYTES_MAX);
-    return h->batch->records.n < bytes_max && !list_is_empty(&h->episodes);
+    return h->batch->records.n < bytes_max && has_due_episodes(h);
 }
 
 static void add_episodes(struct history *h)
@@ -346,6 +374,10 @@ static void start_write(void *owner)
 {
     struct history *h = owner;
     env_timer_cancel(h->opt.env, &h->write_timer);
+    if (!h->batch && list_is_empty(&h->events) && !has_due_episodes(h)) {
+        env_timer_after(h->opt.env, &h->write_timer, WRITE_DELAY);
+        return;
+    }
     if (!h->batch)
         h->batch = take_batch(h);
     add_episodes(h);
@@ -418,6 +450,7 @@ static void on_written(struct history_task *task, const struct err *err)
 
 void history_flush(struct history *h)
 {
+    stop_waiting_for_peers(h);
     if (h->state == HISTORY_OPEN && !h->batch && h->stats.queued > 0)
         start_write(h);
 }
@@ -543,6 +576,7 @@ void history_close(struct history *h, file_done_fn *on_closed, void *owner)
     h->state = HISTORY_DRAINING;
     h->on_closed = on_closed;
     h->close_owner = owner;
+    stop_waiting_for_peers(h);
     env_timer_cancel(h->opt.env, &h->write_timer);
     env_timer_cancel(h->opt.env, &h->prune_timer);
     env_timer_after(h->opt.env, &h->stop_timer, HISTORY_STOP_MAX / 2);

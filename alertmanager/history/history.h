@@ -26,6 +26,9 @@ struct history_options {
     struct history_db_options db; // its texts are borrowed
     // Called when the database has new rows or a new ID. May be NULL.
     void (*on_changed)(void *owner);
+    // While this returns true, episodes stay queued for a second, for history_merge_start. May be
+    // NULL.
+    bool (*has_peers)(void *owner);
     void *owner;
 };
 

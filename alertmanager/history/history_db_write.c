@@ -181,7 +181,7 @@ static void write_episode(struct writer *w, struct history_event *e)
     if (row && row->other_time == e->other_time) // the usual import, which needs no search
         return;
     const struct history_event given = *e;
-    struct history_event same[CANDIDATES_MAX];
+    UNZEROED struct history_event same[CANDIDATES_MAX];
     size_t count = find_same_episodes(w, e, same);
     if (count == 1 && !widens(e, &same[0]))
         return;

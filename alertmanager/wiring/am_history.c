@@ -18,6 +18,12 @@ static void on_changed(void *owner)
         history_sync_announce(h->sync);
 }
 
+static bool has_peers(void *owner)
+{
+    const struct am_history *h = owner;
+    return h->sync && channel_peer_count(h->channel) > 0;
+}
+
 void am_history_start(struct am *am)
 {
     const struct am_options *o = &am->opt;
@@ -33,6 +39,7 @@ void am_history_start(struct am *am)
                .bytes_max = (uint64_t)o->history_bytes_max,
                .seed = env_random(am->env)},
         .on_changed = on_changed,
+        .has_peers = has_peers,
         .owner = h,
     });
 }

@@ -44,6 +44,11 @@ static void on_changed(void *owner)
     history_sync_announce(((struct peer *)owner)->sync);
 }
 
+static bool has_peers(UNUSED void *owner)
+{
+    return true;
+}
+
 static void peer_init(struct peer *p, uint64_t seed)
 {
     fake_env_init(&p->fake);
@@ -53,6 +58,7 @@ static void peer_init(struct peer *p, uint64_t seed)
         .env = &p->fake.env,
         .db = {.retention = DUR_DAYS(1), .bytes_max = 64 << 20, .seed = seed},
         .on_changed = on_changed,
+        .has_peers = has_peers,
         .owner = p});
     p->sync = history_sync_new(
         &(struct history_sync_options){&p->fake.env, p->history, broadcast, send_to, p});
@@ -96,6 +102,7 @@ static struct alert *fire(struct pair *w, struct peer *p, int number, dur_ns del
     struct label name = {S("alertname"), arena_printf(&mem, "%0200d", number)};
     struct alert *a =
         alert_new(&w->labels, &(struct alert_draft){.labels = &name, .label_count = 1}, p->epoch);
+    labels_give_number(a->labels); // as the alert store does
     history_put_episode(p->history, a, (struct alert_episode){.began_at = p->epoch + delay}, 0);
     return a;
 }
@@ -144,7 +151,8 @@ static void pair_finish(struct pair *w)
     label_store_done(&w->labels);
 }
 
-// The second peer gets the alerts later, and hears of the first one's starts before it writes.
+// The second peer gets the alerts later, and hears of the first one's starts only 700 ms after
+// that.
 static size_t bytes_per_shared_alert(bool has_old_wire)
 {
     struct pair w = {.has_old_wire = has_old_wire};
@@ -152,8 +160,12 @@ static size_t bytes_per_shared_alert(bool has_old_wire)
     for (int i = 0; i < ALERTS; i++)
         alert_unref(fire(&w, &w.a, i, 0));
     run_ms(&w, 60);
+    struct alert *posted[ALERTS];
+    for (int i = 0; i < ALERTS; i++)
+        posted[i] = fire(&w, &w.b, i, DUR_MS(60));
+    run_ms(&w, 700);
     for (int i = 0; i < ALERTS; i++) {
-        defer(alert_unref_p) struct alert *a = fire(&w, &w.b, i, DUR_MS(60));
+        defer(alert_unref_p) struct alert *a = posted[i];
         history_merge_start(w.b.history, a, w.a.epoch - DUR_SECONDS(1)); // an earlier episode
         history_merge_start(w.b.history, a, w.a.epoch);
         history_merge_start(w.b.history, a, w.a.epoch + DUR_MS(5)); // a third peer's
