@@ -79,6 +79,8 @@ static void note_filter(void *owner, const struct mql_expr *e, UNUSED const stru
             op == MQL_OP_AND || op == MQL_OP_UNLESS || op == MQL_OP_IF || op == MQL_OP_IFNOT;
     } else if (e && e->kind == MQL_AGGREGATE && e->call.func) {
         *is_found |= str_test_words(e->call.func->name, str_starts, "topk bottomk limitk outliers");
+    } else if (e && e->kind == MQL_CALL && e->call.func) {
+        *is_found |= str_starts(e->call.func->name, S("absent"));
     }
 }
 

@@ -39,8 +39,8 @@ struct graph_query {
     // The rule has a function such as running_sum, whose result at one step depends on the other
     // steps. A range query then returns values that no evaluation of the rule gets.
     bool depends_on_range;
-    // The plotted operand drops series, as count(up == 0) does. It may then be empty although all
-    // its data exist.
+    // The plotted operand drops series, as count(up == 0) and absent(up) do. It may then be empty
+    // although all its data exist.
     bool has_filter;
     str limit;                    // the text of the `quota` in `used > quota`, or empty
     struct graph_expressions all; // for all series of the rule

@@ -117,7 +117,7 @@ class Ui(PageTest):
         self.assertEqual(page.evaluate("[...document.querySelectorAll('.rule b')].map((e) => e.innerText)"), ["Misspelt"])
         page.click("Misspelt")
         page.wait("document.querySelector('mark')?.innerText === '$value'")
-        page.wait_text("matches no series")
+        page.wait_text("has matched no series")
         page.click("Run live checks")
         page.wait_text('did you mean "up"?')
         page.wait_text("would not have fired")

@@ -50,7 +50,7 @@ SHAPES = [{"alert": "Spike", "expr": "spike > 100"}, {"alert": "Swing", "expr": 
           {"alert": "Exported", "expr": "pod_temp > 70", "labels": {"pod": "{{ $labels.exported_pod }}"}},
           {"alert": "Nested", "expr": "nested > 90"}, {"alert": "Infinite", "expr": "steady / 0 > 1 and steady / 0 > 2"},
           {"alert": "Vanishing", "expr": "vanishing > 50"}, {"alert": "TargetDown", "expr": "count(target_up == 0) > 0"},
-          {"alert": "Bool", "expr": "steady > bool 5"},
+          {"alert": "Bool", "expr": "steady > bool 5"}, {"alert": "Absent", "expr": "absent(returning) == 1"},
           {"alert": "OverQuota", "expr": "used > quota"},
           {"alert": "Joined", "expr": "(used > 90) * on (instance) group_left (nodename) info",
            "annotations": {"summary": "The disk of {{ $labels.nodename }} fills up"}}]
@@ -287,7 +287,7 @@ class EitherServer:
         write_now(self.source, {"__name__": "vanishing", "host": "a"}, STALE)
         wait_for("the resolution", lambda: not self.rule("Vanishing", self.shapes).get("alerts"))
         self.go_to_alert(alert, self.shapes)
-        self.page.wait_text("Its series has no data")
+        self.page.wait_text("Its series has no value")
         self.assertEqual(self.texts(".verdict[data-kind=good]"), [])
 
     def test_a_recovery_that_empties_a_filter_is_green(self) -> None:
@@ -297,7 +297,14 @@ class EitherServer:
         wait_for("the resolution", lambda: not self.rule("TargetDown", self.shapes).get("alerts"))
         self.go_to_alert(alert, self.shapes)
         self.page.wait("document.querySelector('.verdict[data-kind=good]')")
-        self.assertNotIn("has no data", self.page.text())
+        self.assertNotIn("has no value", self.page.text())
+
+    def test_the_return_of_an_absent_series_is_green(self) -> None:
+        alert = self.alert("Absent", self.shapes)
+        write_now(self.source, {"__name__": "returning"}, 1)
+        wait_for("the resolution", lambda: not self.rule("Absent", self.shapes).get("alerts"))
+        self.go_to_alert(alert, self.shapes)
+        self.page.wait("document.querySelector('.verdict[data-kind=good]')")
 
     def test_an_alert_is_not_shown_with_one_that_has_more_labels(self) -> None:
         self.alert("Nested", self.shapes)
@@ -486,6 +493,17 @@ class AgainstPrometheus(EitherServer, Pages):
         self.wait_total("firing", 0)
         self.assertNotIn("1no match", self.texts(".total"))
         self.wait_total("no match", 0)
+
+    def test_the_last_minute_before_a_start_has_its_periods(self) -> None:
+        labels = {"__name__": "ALERTS", "alertname": "Earlier", "alertgroup": "g", "alertstate": "firing"}
+        write_now(self.source, labels, 1)
+        written_at = time.time()
+        wait_for("the next step of the graph", lambda: time.time() > written_at + 3)
+        vmalert = self.start("earlier", one_group([{"alert": "Earlier", "expr": "steady > 99"}]))
+        self.addCleanup(vmalert.stop)
+        rule = self.rule("Earlier", vmalert)
+        graph = vmalert.get(f"/api/v1/graph?group_id={rule['group_id']}&rule_id={rule['id']}&range=5m").json()
+        self.assertEqual([period["state"] for period in graph["periods"]], ["firing"])
 
     def test_a_restored_alert_is_not_said_to_have_fired_at_the_restart(self) -> None:
         write_now(self.source, {"__name__": "lasting"}, 95)

@@ -97,9 +97,9 @@ const ENDS = {
 };
 
 /** An alert also resolves when its data stops. @param {GraphPanel["aftermath"] | undefined} aftermath */
-const viewMissingData = (aftermath) => aftermath?.missing && verdict("warning", `Its ${aftermath.missing} has no data`,
-    ["The datasource has no value for ", timeOf(new Date(aftermath.at * 1000).toISOString()),
-        ". An alert also resolves when its data stops, so the problem may go on."]);
+const viewMissingData = (aftermath) => aftermath?.missing && verdict("warning", `Its ${aftermath.missing} has no value`,
+    ["The datasource returns none for ", timeOf(new Date(aftermath.at * 1000).toISOString()),
+        ". If its data has stopped, the problem may go on. VictoriaMetrics also returns no value for 0 divided by 0."]);
 
 /** Explains why an alert can be older than the vmalert that has it. @param {Rule} rule */
 function viewLag(rule) {

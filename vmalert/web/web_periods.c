@@ -5,7 +5,7 @@
 #include "rules/syntax/graph_query.h"
 
 // VictoriaMetrics repeats an earlier value at the steps of its -search.latencyOffset. The alerts in
-// memory cover that time.
+// memory cover that time, unless vmalert has started since.
 #define RECENT DUR_MINUTES(1)
 
 static void add(struct web_periods *p, enum rule_alert_state state, time_ns from, time_ns to)
@@ -61,6 +61,7 @@ void web_periods_select(struct web_periods *p, const struct vmalert *v,
     struct buf out = {.mem = mem};
     alerting_put_selector(r, labels, &out);
     p->selector = buf_str(&out);
+    p->series_until = MAX(env_now(v->env) - RECENT, v->started_at);
     p->labels = labels;
     if (labels)
         labels_ref(labels);
@@ -134,7 +135,7 @@ void web_periods_add_result(struct web_periods *p, const struct query_result *re
                 continue;
             for (size_t k = 0; k < s->sample_count; k++) {
                 time_ns at = mul_saturated(s->samples[k].ts_ms, DUR_SECONDS(1) / 1000);
-                if (at <= p->now - RECENT)
+                if (at <= p->series_until)
                     add_point(p, state, at);
             }
         }

@@ -15,6 +15,7 @@ struct web_periods {
     dur_ns step;
     dur_ns interval;       // of the rule's group
     str selector;          // for the series ALERTS; empty if that is not queried
+    time_ns series_until;  // its later points are ignored
     struct labels *labels; // a reference to the labels of the graph's alert, or NULL
     // By state and cell: how many periods begin there, minus how many have ended just before.
     int32_t changes[ALERT_FIRING + 1][WEB_PERIOD_CELLS_MAX + 1];
