@@ -114,7 +114,7 @@ static void describe_firing(struct details *d)
 
 static void describe_resolved(struct details *d)
 {
-    add_duration(d, "fired for ", "firedAt", "time");
+    add_duration(d, "fired here for ", "firedAt", "time");
     str value = json_str(json_get(member(d->event, "annotations"), S(RECOVERY_VALUE_ANNOTATION)));
     if (value.n)
         buf_put(begin_clause(d, "value at recovery "), value);
@@ -175,14 +175,13 @@ static void describe_delivered(struct details *d)
 static void describe_failed(struct details *d)
 {
     double omitted = json_number(member(d->event, "omitted"));
-    if (member(d->event, "deliveredAt")) {
+    if (member(d->event, "deliveredAt"))
         add_duration(d, "delivered after ", "time", "deliveredAt");
-    } else if (omitted > 0) {
-        buf_printf(begin_clause(d, "THE NEXT DELIVERY OMITTED "), "what this says about %.0f %s",
-                   omitted, omitted == 1 ? "alert" : "alerts");
-    } else { // Without a response, the notification may still have arrived.
+    else if (omitted > 0)
+        buf_printf(begin_clause(d, "THE NEXT DELIVERY LACKED "),
+                   "the update about %.0f of these alerts", omitted);
+    else // Without a response, the notification may still have arrived.
         begin_clause(d, has_outcome(d, "no response") ? "DELIVERY UNKNOWN" : "NOT DELIVERED");
-    }
     describe_delivered(d);
     add_text(d, "error: ", "error");
 }

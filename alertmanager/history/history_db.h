@@ -170,7 +170,7 @@ str history_db_labels(struct history_db *db, uint64_t fingerprint, struct arena 
 str history_db_annotations(struct history_db *db, uint64_t fingerprint, struct arena *mem);
 
 // The first notification of a group that an integration has accepted after a failure. It may lack
-// the failed one's news: if the page for alert A fails at 10:00 and A is silenced at 10:01, the
+// what the failed one said: if the page for alert A fails at 10:00 and A is silenced at 10:01, the
 // page for alert B at 10:05 does not list A.
 struct history_next_delivery {
     time_ns at;             // 0: none is recorded

@@ -66,5 +66,6 @@ export function noisiest(summary, query) {
         ranking("receivers", ["Name", ...TITLES], receivers),
         h("p.soft.hint", null, "A page is a delivered notification of new alerts, or a repeat. It counts once for its receiver, ",
             `and once for each name that caused it. Night is from 22:00 to 08:00 in ${time.zoneName()}. Time to ack is the median.`,
+            " Time firing counts from an alert's arrival at Alertmanager.",
             summary.heartbeats.map(({ name, repeats }) => ` Left out: ${counted(repeats, "repeat")} of ${name}.`)));
 }

@@ -23,6 +23,7 @@ import { span } from "./words.js";
 /** @import { Labels } from "./pieces.js" */
 
 const PAGE_EVENTS = 100, EPISODES_SHOWN = 15;
+const NOTABLE_DIFFERENCE_MS = 5000; // between an episode's length at its sender and at Alertmanager
 
 /** Sentences about an ended episode for which the history has no attempt to notify, no suppression and no gap. Otherwise none.
  * @param {string} fingerprint @param {HistoryEvent | undefined} episode @returns {Promise<string[]>} */
@@ -92,9 +93,12 @@ export class AlertPage {
         if (!episode?.resolvedAt) {
             return verdict("other", "Not firing on this peer", "No resolution is recorded.");
         }
-        const began = Date.parse(episode.time), ended = Date.parse(episode.resolvedAt), hasExpired = episode.outcome === "expired";
-        return verdict(hasExpired ? "other" : "good", [hasExpired ? "Expired " : "Resolved ", time.relative(ended)],
+        const arrivedAt = Date.parse(episode.time), resolvedAt = Date.parse(episode.resolvedAt), hasExpired = episode.outcome === "expired";
+        const began = Date.parse(episode.startsAt ?? episode.time), ended = Math.max(began, Date.parse(episode.endsAt ?? episode.resolvedAt));
+        return verdict(hasExpired ? "other" : "good", [hasExpired ? "Expired " : "Resolved ", time.relative(resolvedAt)],
             ["It fired for ", span(ended - began), ", from ", time.at(began), " to ", time.at(ended), "."],
+            Math.abs((ended - began) - (resolvedAt - arrivedAt)) >= NOTABLE_DIFFERENCE_MS &&
+                `Those are its sender's times. It fired at Alertmanager for ${span(resolvedAt - arrivedAt)}, which is what the history counts.`,
             hasExpired && "Its sender stopped resending it, and did not report a resolution.",
             this.history.value?.unnotified.join(" "));
     }

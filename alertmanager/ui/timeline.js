@@ -75,7 +75,7 @@ function afterFailure(e) {
         return `delivered ${between(e.time, e.deliveredAt)} later`;
     }
     const next = e.nextDeliveryAt
-        ? `the next delivery, ${between(e.time, e.nextDeliveryAt)} later, omitted what this says about ${counted(e.omitted ?? 0, "alert")}`
+        ? `the next delivery, ${between(e.time, e.nextDeliveryAt)} later, lacked the update about ${figure(e.omitted ?? 0)} of these alerts`
         : "no later delivery is recorded";
     return joined([e.outcome === "permanent" && "not retried before the next flush", e.outcome === "no response" && "it may have arrived",
         ["last attempt ", time.at(moment(e.lastAttemptAt ?? e.time))], next]);

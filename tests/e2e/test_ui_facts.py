@@ -76,6 +76,15 @@ class UiFacts(PageTest):
             self.page.wait_text("Amen.")
         self.page.check_barriers()
 
+    def test_details_keeps_the_age_of_an_old_alert_when_it_resolves(self) -> None:
+        old = alert("Old", starts_in=-7200)
+        self.am.post_alerts([old])
+        details = self.details("Old")
+        self.am.post_alerts([{**old, "endsAt": rfc3339()}])
+        self.go(details)
+        self.page.wait_text("It fired for 2 h", ".verdict")
+        self.assertIn("Those are its sender's times", self.page.text(".verdict"))
+
     def test_details_says_that_an_alert_ended_within_group_wait(self) -> None:
         alerts = [alert("Brief", starts_in=0), alert("Told", starts_in=0)]
         self.am.post_alerts(alerts)

@@ -832,8 +832,8 @@ components:
         error: {type: string}
         lastAttemptAt: {type: string, format: date-time}
         deliveredAt: {type: string, format: date-time, description: When a later attempt succeeded.}
-        nextDeliveryAt: {type: string, format: date-time, description: 'Replaces deliveredAt if the next delivery omitted some of the news, for example about an alert that was silenced meanwhile.'}
-        omitted: {type: integer, description: Number of alerts whose news that delivery omitted.}
+        nextDeliveryAt: {type: string, format: date-time, description: 'Replaces deliveredAt if the next delivery lacked some of its updates, for example about an alert that was silenced meanwhile.'}
+        omitted: {type: integer, description: Number of alerts whose update that delivery lacked.}
         inhibitedBy: {type: object, additionalProperties: {type: string}, description: Labels of the inhibiting alert.}
         timeIntervals: {type: string, description: Names of the muting time intervals.}
         matchers: {type: string, description: The silence's matchers.}

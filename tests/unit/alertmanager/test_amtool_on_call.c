@@ -174,8 +174,8 @@ static void pages_become_one_line_per_event(void **state)
         "02:10:00  firing                    Disk{host=\"a\\x1b[31m\\n\"}: no end is recorded\n"
         "02:20:00  muted                     inhibition; by Down\n"
         "02:30:00  failed  pager/webhook[0]  delivered after 1m5s; 1 firing\n"
-        "02:35:00  failed  pager/webhook[0]  THE NEXT DELIVERY OMITTED what this says about 1 "
-        "alert; 1 firing\n"
+        "02:35:00  failed  pager/webhook[0]  THE NEXT DELIVERY LACKED the update about 1 of these "
+        "alerts; 1 firing\n"
         "02:40:00  failed  pager/webhook[0]  NOT DELIVERED; 1 firing; error: 400\n"
         "03:00:00  gap                       events may be missing since 02:50:00; peer a; 7 "
         "lost\n",
