@@ -507,17 +507,18 @@ class AgainstPrometheus(EitherServer, Pages):
 
     def test_a_restored_alert_is_not_said_to_have_fired_at_the_restart(self) -> None:
         write_now(self.source, {"__name__": "lasting"}, 95)
-        flags = ["-notifier.blackhole", "-group.maxStartDelay=1s", f"-storageDataPath={self.world.folder}/lasting"]
-        vmalert = self.world.vmalert("lasting", one_group([{"alert": "Lasting", "expr": "lasting > 90"}]), self.source.address,
-                                     [], flags=flags).start()
+        flags = [*FLAGS, f"-storageDataPath={self.world.folder}/lasting"]
+        vmalert = self.world.vmalert("lasting", one_group([{"alert": "Lasting", "expr": "lasting > 90", "for": "1s"}]),
+                                     self.source.address, [], flags=flags).start()
         self.addCleanup(vmalert.stop)
-        self.alert("Lasting", vmalert)
+        wait_for("the alert to fire", lambda: self.alert("Lasting", vmalert)["state"] == "firing")
         vmalert.stop()
         alert = self.alert("Lasting", vmalert.start())
         write_now(self.source, {"__name__": "lasting"}, 10)
         wait_for("the resolution", lambda: not self.rule("Lasting", vmalert).get("alerts"))
         self.go_to_alert(alert, vmalert)
         self.assertRegex(self.page.text(".verdict"), r"Active since [-0-9: ]+, resolved at")
+        self.assertIn("Its start may be an estimate", self.page.text(".verdict"))
 
     def test_a_recording_rule_says_that_remote_write_is_failing(self) -> None:
         down = {"/a", "/b"}

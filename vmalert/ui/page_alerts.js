@@ -101,6 +101,10 @@ const viewMissingData = (aftermath) => aftermath?.missing && verdict("warning", 
     ["The datasource returns none for ", timeOf(new Date(aftermath.at * 1000).toISOString()),
         ". If its data has stopped, the problem may go on. VictoriaMetrics also returns no value for 0 divided by 0."]);
 
+/** @param {Rule} rule @param {Alert | Episode} alert */
+const viewEstimate = (rule, alert) => alert.restored && rule.duration > 0 &&
+    "Its start may be an estimate. If only the time at which it fired is known after a restart, vmalert subtracts the rule's present “for”.";
+
 /** Explains why an alert can be older than the vmalert that has it. @param {Rule} rule */
 function viewLag(rule) {
     const last = rule.updates?.[0], lagMs = last ? Date.parse(last.time) - Date.parse(last.at) : 0;
@@ -118,6 +122,7 @@ function viewEnded(rule, episode, matches, graph) {
     return [h("div.title", null, h("h1", null, rule.name), h("p.actions", null, h("a", { href: api.ruleLink(rule) }, "Rule"),
         h("a", { href: api.groupLink(rule.group_id) }, "Rules of " + rule.group_name), h("a", { href: api.link("alerts") }, "Active alerts"))),
     verdict(isWell ? "good" : "other", title, [beginning, `, ${ending} `, timeOf(episode.endedAt), "."], consequence,
+        viewEstimate(rule, episode),
         "If it fires again with the same labels, this link will show it.",
         count > 0 && `Its rule has ${counted(count, "other active alert")}.`),
     episode.end === "resolved" && state !== "nomatch" && viewMissingData(graph?.aftermath),
@@ -171,7 +176,7 @@ export class AlertPage {
                 h("a", { href: api.ruleLink({ ...a, id: a.rule_id }) }, "Rule"), h("a", { href: api.groupLink(a.group_id) }, "Group"),
                 linkOut(a.source, "Source"))),
             verdict(stateOf(a.state).kind, [a.state === "firing" ? "Firing" : "Pending", ", active for ", since(a.activeAt)],
-                joined([["Since ", timeOf(a.activeAt)], ...marks(a)])),
+                joined([["Since ", timeOf(a.activeAt)], ...marks(a)]), a.state === "firing" && viewEstimate(rule, a)),
             viewHold(a), ruleProblems([rule]), a.state === "firing" && notifierProblems(this.targets)],
         viewLag(rule), viewMoved(this.match, this.groupId), !a && others.map((link) => h("p", null, link)), this.graph?.view(),
         a && panel("Details", facts([["Annotations", annotations(a.annotations)],
