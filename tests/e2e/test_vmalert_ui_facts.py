@@ -37,6 +37,7 @@ SERIES = [series("steady", 95), series("ratio", 0.9999499), series("bytes", 6e9)
           series("nested", 91, instance="a"), series("nested", 92, instance="a", dev="sda"),
           series("ALERTS", 1, 40 * MINUTE, 30 * MINUTE, alertname="Nested", alertgroup="g", alertstate="firing",
                  instance="a", dev="sda"),
+          series("batch", 5, 30 * MINUTE, 20 * MINUTE),
           series("info", 1, instance="a", nodename="alpha"), series("info", 1, instance="b", nodename="beta")]
 FAST = {"Firing": "steady > 90", "Quiet": "steady > 99 unless on () maintenance",
         "Misspelt": "staedy > 90", "NoSuchJob": 'rate(steady{job="x"}[5m]) > 1',
@@ -214,6 +215,15 @@ class EitherServer:
         self.go("groups?state=nomatch", vmalert)
         self.wait_total("no match", 1)
         self.assertEqual(self.texts(".rule b"), ["Misspelt"])
+
+    def test_no_match_looks_into_the_window_of_a_subquery(self):
+        exprs = {"Sum": "max_over_time(sum(batch)[1h:1m]) > 100", "Ratio": "max_over_time((batch / steady)[1h:]) > 100",
+                 "Misspelt": "max_over_time(sum(bacth)[1h:1m]) > 100", "Short": "max_over_time(sum(batch)[5m:1m]) > 100"}
+        vmalert, _ = self.start_with_series_fetched(lambda: 0, exprs)
+        rules = {name: self.rule(name, vmalert) for name in exprs}
+        found = vmalert.get(f"/api/v1/matches?group_id={rules['Sum']['group_id']}").json()
+        self.assertEqual((sorted(found["unmatched"]), found["errors"]),
+                         (sorted(rules[name]["id"] for name in ("Misspelt", "Short")), {}))
 
     def test_no_match_ends_when_the_datasource_counts_a_series(self):
         """The page's clock stands still, so the question that it repeats every minute never comes."""

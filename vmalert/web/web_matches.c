@@ -60,6 +60,21 @@ static bool put_count(struct buf *out, const char *function, const struct mql_ex
     return true;
 }
 
+// max_over_time(sum(x)[1h:1m]) needs x at some time in that hour, and not at present.
+static bool put_need_of_subquery(struct buf *out, const struct mql_expr *e)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct buf inner = {.mem = &mem};
+    if (!put_need(&inner, e->rollup.expr))
+        return false;
+    const struct mql_expr *parsed = mql_parse(buf_str(&inner), &mem, &(struct err)ERR_INIT);
+    if (!parsed) // it is nested too deeply now
+        return false;
+    struct mql_expr need = *parsed, subquery = *e;
+    subquery.rollup.expr = &need;
+    return put_count(out, e->rollup.window ? "last_over_time" : "", &subquery);
+}
+
 // Writes a query that has a result if the selectors that `e` needs for a result find series. If it
 // needs none, this writes nothing and returns false.
 static bool put_need(struct buf *out, const struct mql_expr *e)
@@ -69,7 +84,7 @@ static bool put_need(struct buf *out, const struct mql_expr *e)
     if (e->kind == MQL_ROLLUP && e->rollup.expr->kind == MQL_SELECTOR)
         return put_count(out, e->rollup.window ? "last_over_time" : "", e);
     if (e->kind == MQL_ROLLUP)
-        return put_need(out, e->rollup.expr);
+        return put_need_of_subquery(out, e);
     if (e->kind == MQL_BINARY) {
         enum mql_op op = e->binary.op;
         struct mql_expr *const sides[] = {e->binary.left, e->binary.right};
