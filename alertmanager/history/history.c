@@ -332,8 +332,9 @@ static struct event_chunk *take_batch(struct history *h)
     return batch;
 }
 
-// In a storm, each peer gets an alert at another time, and the peers' copies lag behind. Rows
-// that were written before those copies have come would all have to be exchanged and rewritten.
+// Returns whether the oldest queued episodes have waited long enough for the peers. Suppose that an
+// alert reaches another peer at 10:00:00.1, and this peer at 10:00:00.3. This peer learns the
+// earlier time at 10:00:00.8. If it had written its own time by then, it would have to rewrite it.
 static bool has_due_episodes(const struct history *h)
 {
     if (list_is_empty(&h->episodes))

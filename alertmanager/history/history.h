@@ -26,8 +26,8 @@ struct history_options {
     struct history_db_options db; // its texts are borrowed
     // Called when the database has new rows or a new ID. May be NULL.
     void (*on_changed)(void *owner);
-    // While this returns true, episodes stay queued for a second, for history_merge_start. May be
-    // NULL.
+    // Returns whether other peers share the history. An alert's start or end is then written a
+    // second later, so that history_merge_start can still correct a start. May be NULL.
     bool (*has_peers)(void *owner);
     void *owner;
 };

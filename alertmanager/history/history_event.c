@@ -297,9 +297,10 @@ uint64_t history_count_omitted(const struct history_event *failed,
     // alerts are then compared, but not their statuses, which a later flush may have updated.
     bool has_changes = failed->changed_count > 0;
     size_t listed_count = delivered->members.n / HISTORY_MEMBER_BYTES;
-    bool lists_all = listed_count == delivered->firing_count + delivered->resolved_count;
-    bool lists_all_changes = listed_count < HISTORY_MEMBERS_MAX;
-    if (!(has_changes ? lists_all_changes : lists_all))
+    if (has_changes && listed_count >= HISTORY_MEMBERS_MAX) // the event may omit changed alerts
+        return 0;
+    // The event lists only some of a large group's unchanged alerts.
+    if (!has_changes && listed_count != delivered->firing_count + delivered->resolved_count)
         return 0;
 
     defer(map_done) struct map listed = {0};

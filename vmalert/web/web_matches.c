@@ -60,7 +60,8 @@ static bool put_count(struct buf *out, const char *function, const struct mql_ex
     return true;
 }
 
-// max_over_time(sum(x)[1h:1m]) needs x at some time in that hour, and not at present.
+// Like put_need, for a subquery. max_over_time(sum(x)[1h:1m]) has a result if x had a sample at any
+// time in the last hour, so x is sought in that whole hour.
 static bool put_need_of_subquery(struct buf *out, const struct mql_expr *e)
 {
     defer(arena_done) struct arena mem = {0};

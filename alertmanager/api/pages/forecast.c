@@ -34,8 +34,9 @@ static time_ns find_unmuted(const struct route *r, struct env *env, time_ns t)
     return TIME_MAX;
 }
 
-// A wait also depends on the alert's other routes, since a level that is muted is skipped. Returns
-// the first change of any of their intervals, or `until` if none comes before that.
+// Returns when a time interval of any of the routes next begins or ends, or `until` if that is
+// earlier. All routes of the alert count, because muting the lead changes when the manager is
+// paged.
 static time_ns find_first_change(const struct route_list *routes, struct env *env, time_ns until)
 {
     time_ns now = env_now(env), sought_until = MIN(until, now + MUTING_SOUGHT_MAX),
